@@ -61,6 +61,15 @@ public sealed class SystemFileTests
     }
 
     [Theory]
+    [InlineData("""{"like": "etcd", "actions": {"delete": {"http": "/delete"}}}""")]
+    [InlineData("""{"like": "etcd", "faults": {"delete": {"inject": ["kubectl", "delete", "pod", "{name}"]}}}""")]
+    public void A_description_may_give_the_name_delete_its_own_meaning(string text)
+    {
+        var file = Read(text);
+        Assert.Equal(["delete"], file.Faults.Keys.Concat(file.Actions.Keys).Where(name => name == "delete"));
+    }
+
+    [Theory]
     [InlineData("utf-8 with mark")]
     [InlineData("utf-16")]
     [InlineData("windows lines")]

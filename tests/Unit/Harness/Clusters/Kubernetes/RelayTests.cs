@@ -8,6 +8,7 @@ using Testbed.Faults;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Kubernetes.Relays;
 using Testbed.Harness.Runs.Chaos;
+using Testbed.Harness.Stores.External;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -125,7 +126,7 @@ public sealed class RelayTests
             WorkingDirectory = directory.FullPath, Environment = { ["KEY"] = Key },
         };
         start.Environment["PATH"] = directory.FullPath + ":" + start.Environment["PATH"];
-        File.CreateSymbolicLink(Path.Combine(directory.FullPath, "nc"), Harness.Machine.ProgramSearch.Find("busybox", "/")!);
+        File.CreateSymbolicLink(Path.Combine(directory.FullPath, "nc"), ProgramSearch.Find("busybox", "/")!);
         using var relay = Process.Start(start)!;
         using var client = await harness.AcceptTcpClientAsync(Cancel);
 
