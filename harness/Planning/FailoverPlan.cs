@@ -143,7 +143,7 @@ internal static class FailoverPlan
 
         var managers = store.Containers?.Others.Where(each => store.Containers.Coordinators.Contains(each.Id)) ?? [];
         var names = string.Join(", ", managers.Select(each => each.ShortName)
-            .Concat(store.Containers?.Pods is null ? [] : ["the API server"]));
+            .Concat(store.Containers?.Pods is null ? [] : ["every server that it uses, such as the API server"]));
         return $"cuts {victim} off{times} from the other nodes" + (names.Length == 0 ? "" : " and from " + names);
     }
 }

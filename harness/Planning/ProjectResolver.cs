@@ -119,7 +119,9 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
         if (meant is [{ IsSettled: false } open])
         {
-            throw Refusal(["found " + advice.Explain(open)], found);
+            string[] policy = service is not null && open.Unready?.Failure is { Gap: Gap.Unreachable }
+                ? ["a NetworkPolicy must admit the relay Pod, whose label is app.kubernetes.io/managed-by=testbed"] : [];
+            throw Refusal(["found " + advice.Explain(open), .. policy], found);
         }
 
         if (service is not null && meant.TrueForAll(each => each.Named.Count == 0))

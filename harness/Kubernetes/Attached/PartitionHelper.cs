@@ -3,6 +3,7 @@ using System.Security.Cryptography;
 using k8s;
 using k8s.Models;
 using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Injectors;
 
@@ -12,7 +13,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 /// Changes a Pod's routes from an ephemeral container. A NetworkPolicy could not make a partition: it only adds
 /// permissions, and may spare open connections.
 /// </summary>
-internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, string image)
+internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, PodDoors doors, string image)
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
 
@@ -44,12 +45,23 @@ internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, string ima
             pods.Find(pod)?.Status?.EphemeralContainerStatuses?.FirstOrDefault(each => each.Name == name)?.State;
     }
 
-    /// <summary>Returns the addresses at which a Pod reaches the API server, which holds the lease of many managers.</summary>
-    public async Task<List<string>> ApiAddressesAsync(PodInside? inside)
+    /// <summary>
+    /// Returns the addresses of the servers that a Pod uses. Its manager's lease may be in any of them, behind a Service
+    /// or in the API server.
+    /// </summary>
+    public async Task<List<string>> ServersOfAsync(string pod, string container)
     {
-        const string variable = "KUBERNETES_SERVICE_HOST=";
-        var service = (inside?.Variables ?? []).Where(each => each.StartsWith(variable, StringComparison.Ordinal));
-        List<string> addresses = [.. service.Select(each => each[variable.Length..]).Where(each => IPAddress.IsValid(each))];
+        var (answers, _) = await doors.RunAsync(pod, container, PodScripts.Sockets);
+        var sockets = OpenSocket.In(answers.FirstOrDefault("")).ToList();
+        var listening = sockets.Where(each => each.Role == SocketRole.Listening).Select(each => each.Local.Port).ToList();
+        List<string> addresses =
+        [
+            .. from socket in sockets
+               where socket.Role == SocketRole.Connected && !listening.Contains(socket.Local.Port)
+               where !IPAddress.IsLoopback(socket.Remote.Address)
+               select $"{socket.Remote.Address}",
+            .. answers.Skip(1).Select(host => host.Trim()).Where(host => IPAddress.IsValid(host)),
+        ];
         try
         {
             var slice = await KubeApi.CallAsync(

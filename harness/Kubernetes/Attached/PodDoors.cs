@@ -63,12 +63,13 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
 
     public string ReachAnnounced(string address)
     {
-        var host = NodePlace.HostOf(address).Trim('[', ']');
-        if (host == "localhost" || (IPAddress.TryParse(host, out var ip) && IPAddress.IsLoopback(ip)))
+        // Any other address, even one of loopback, is meant inside the cluster.
+        if (_tunnels.Values.Any(tunnel => tunnel.Value.Address == address))
         {
             return address;
         }
 
+        var host = NodePlace.HostOf(address).Trim('[', ']');
         var name = NamedContainer.WithoutClusterDomain(host);
         var pod = pods.FirstNameAt(each => ServiceScope.HostsOf(each).Contains(name));
         var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);

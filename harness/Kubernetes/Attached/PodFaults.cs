@@ -145,7 +145,7 @@ internal sealed class PodFaults(
         return new Backdated("blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Pod)), Stopwatch.GetElapsedTime(begun));
     }
 
-    /// <param name="isAway">True to cut the node off from the coordinators and the API server too.</param>
+    /// <param name="isAway">True to cut the node off from the coordinators and all servers that it uses too.</param>
     /// <returns>Null if the node has no link to cut.</returns>
     private async Task<HeldFault?> CutAsync(PlannedFault fault, UserPod node, List<UserPod> peers, bool isAway)
     {
@@ -158,7 +158,7 @@ internal sealed class PodFaults(
         var addresses = peers.Concat(isAway ? coordinators : []).SelectMany(each => each.Addresses).ToList();
         if (isAway)
         {
-            addresses.AddRange(await helper.ApiAddressesAsync(await doors.LookAsync(pod, node.Container)));
+            addresses.AddRange(await helper.ServersOfAsync(pod.Name(), node.Container));
         }
 
         var script = PodScripts.Partition(fault.Id, [.. addresses.Except(node.Addresses)]);

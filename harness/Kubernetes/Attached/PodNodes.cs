@@ -10,6 +10,10 @@ namespace Testbed.Harness.Kubernetes.Attached;
 /// <summary>The nodes of an attached store that run in a user's Pods.</summary>
 internal sealed class PodNodes(KubeApi api, Relay relay, IReadOnlyList<UserPod> nodes, PodFaults faults) : IUserNodes
 {
+    private bool _wasLost;
+
+    public required Action<string> Warn { get; init; }
+
     public required IReadOnlyList<string> ProbeAddresses { get; init; }
 
     /// <summary>The measured round trip already includes the relay. This allows for the variation of that way.</summary>
@@ -51,7 +55,16 @@ internal sealed class PodNodes(KubeApi api, Relay relay, IReadOnlyList<UserPod> 
         return nodes[node].IsPaused ? "paused" : null;
     }
 
-    public Task<NodeUse> SampleAsync(int node) => Task.FromResult<NodeUse>(default);
+    public Task<NodeUse> SampleAsync(int node)
+    {
+        var isLost = relay.IsLost;
+        if (Interlocked.Exchange(ref _wasLost, isLost) != isLost && isLost)
+        {
+            Warn($"WARNING: the relay Pod does not answer, so nothing is measured now: {relay.Failure}");
+        }
+
+        return Task.FromResult<NodeUse>(default);
+    }
 
     public string LogCommand(int node) =>
         $"kubectl logs --namespace {api.Namespace} {nodes[node].Current?.Metadata.Name ?? nodes[node].Name} -c {nodes[node].Container}";

@@ -19,6 +19,9 @@ internal static class PodScripts
         command -v timeout; {EndAnswer}
         """;
 
+    /// <summary>Answers with the Pod's TCP sockets, and the address of the API server.</summary>
+    public const string Sockets = $"cat /proc/net/tcp /proc/net/tcp6; {EndAnswer}; echo $KUBERNETES_SERVICE_HOST; {EndAnswer}";
+
     /// <summary>Answers with a file of up to 1 MiB, unless it is missing or unreadable.</summary>
     public const string Read = $"""[ -f "$1" ] || exit; head -c 1048576 <"$1" && {EndAnswer}""";
 

@@ -68,6 +68,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         relay.TakeStalls();
         return new PodNodes(api, relay, nodes, new PodFaults(api, doors, helper, nodes, coordinators, cancel))
         {
+            Warn = options.Warn,
             ProbeAddresses = [.. nodes.Zip(found.Nodes, (pod, node) => doors.AddressOf(pod.Name, node.Port))],
         };
     }
@@ -104,8 +105,8 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
             throw new KubeException($"cannot reach the relay Pod: {relay.Failure}; {RelayPod.ImageAdvice}");
         }
 
-        return new Session(
-            api, relay, Opened(new PodDoors(api, _pods, relay)), new PartitionHelper(api, _pods, choice.RelayImage));
+        var doors = Opened(new PodDoors(api, _pods, relay));
+        return new Session(api, relay, doors, new PartitionHelper(api, _pods, doors, choice.RelayImage));
     }
 
     private async Task<ServiceScope> ScopeAsync(KubeApi api, string name)
