@@ -22,6 +22,7 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
     private long _answeredNanos = engine.Clock.NowNanos;
     private long _answered;
     private long _halvedNanos = long.MinValue;
+    private long _leastLatencyNanos = long.MaxValue;
     private double? _limit;
 
     /// <summary>The number of keys that could not be read, including those never attempted.</summary>
@@ -32,11 +33,16 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
     public override void Ended(LoadSlot slot, Outcome outcome)
     {
         var halfTimeoutNanos = slot.TimeoutMicros * 1000 / 2;
-        var isQuick = slot.EndNanos - slot.StartNanos < halfTimeoutNanos;
+        var latencyNanos = slot.EndNanos - slot.StartNanos;
+        var isQuick = latencyNanos < halfTimeoutNanos;
         if (IsAnswer(outcome))
         {
-            (_answered, _answeredNanos) = (_answered + 1, slot.EndNanos);
-            if (isQuick && _limit is { } limit)
+            _answered++;
+            _answeredNanos = slot.EndNanos;
+
+            // A distant server's answers are never quick, but one that is as fast as the fastest was not queued.
+            _leastLatencyNanos = Math.Min(_leastLatencyNanos, latencyNanos);
+            if (_limit is { } limit && (isQuick || latencyNanos < 1.2 * _leastLatencyNanos))
             {
                 _limit = Math.Min(Concurrency, limit + (1 / limit));
             }

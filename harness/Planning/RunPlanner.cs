@@ -125,7 +125,10 @@ internal static class RunPlanner
             }
         }
 
-        return new RunPlan(run, workload, schedule) { DataSet = dataSet, Notes = [.. notes, .. run.Adjustments] };
+        return new RunPlan(run, workload, schedule)
+        {
+            DataSet = dataSet, Notes = [.. notes.Concat(run.Adjustments).Select(run.Store.NameTunnels)],
+        };
     }
 
     /// <summary>Reads the description of a run's data set, and throws if it is missing or incomplete.</summary>

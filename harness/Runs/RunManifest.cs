@@ -114,7 +114,7 @@ internal static class RunManifest
         ["upgrade_to"] = o.Faults.UpgradeTo ?? "",
         ["cluster"] = o.Place.Kind.Name(),
         ["key_prefix"] = keyPrefix,
-        ["attach_to"] = string.Join(',', o.Store.AttachTo),
+        ["attach_to"] = o.Store.NameTunnels(string.Join(',', o.Store.AttachTo)),
         ["tls"] = o.Place.Tls || o.Place.Certificates is not null ? "true" : "false",
         ["certificates"] = o.Place.Certificates ?? "",
         ["founders"] = Text(o.Store.Founders),
@@ -169,7 +169,7 @@ internal static class RunManifest
         var pairs = run.Place.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {
-            yield return new("settings", settings);
+            yield return new("settings", run.Store.NameTunnels(settings));
         }
     }
 

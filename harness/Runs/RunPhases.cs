@@ -81,12 +81,12 @@ internal sealed class RunPhases(
         {
             await (App?.StopAsync() ?? Task.CompletedTask);
             await LookAtStoreAsync(cancel);
+            Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
             if (_hasMeasured && watch.Shortfall is { } shortfall)
             {
                 Found = Found.With(shortfall.Kind, shortfall.Detail);
             }
 
-            Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
             var observed = load.Report(await watch.StopAsync(Found));
             Found = watch.Cpu.AddTo(observed, run.Place.Kind, run.Load, run.WaitsForFailovers) with
             {

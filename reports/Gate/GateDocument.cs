@@ -169,7 +169,7 @@ internal static class GateDocument
         IsWithin(outcome) ? Tone.Blue : ComparisonCharts.VerdictTone(outcome);
 
     private static Table CheckTable(GateSeries series) => Table.Of(series.Checks.Where(each => each.State is not null))
-        .Text("check", each => each.Metric.Name)
+        .Text("check", each => MetricOptions.ListOf([each.Metric.Name]))
         .Number("baseline", each => each.Metric.Format(each.Baseline))
         .Number("candidate", each => each.Metric.Format(each.Candidate))
         .Number("limit", each => each.Metric.Format(each.Limit))

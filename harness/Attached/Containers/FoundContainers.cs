@@ -36,7 +36,7 @@ internal sealed record Neighbour(string Id, string Name, string ShortName);
 
 /// <param name="Place">The namespace and the context, for messages.</param>
 /// <param name="GracePeriod">The longest time that the Pod of a node may take to shut down.</param>
-internal sealed record FoundPods(string Place, TimeSpan GracePeriod);
+internal sealed record FoundPods(string Place, TimeSpan GracePeriod, IPodAddresses Addresses);
 
 /// <summary>The parts that the user's containers play in an attached store.</summary>
 /// <param name="Primary">The only node that claims to lead, or null if none or several do.</param>

@@ -58,7 +58,8 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
             [.. neighbours.DistinctBy(each => each.Pod ?? each.Id).Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
             Writers = writers,
-            Pods = ServiceEntry.In(all)?.Entry is { } entry ? new(entry.Place, own.Max(each => each.GracePeriod)) : null,
+            Pods = ServiceEntry.In(all)?.Entry is { } entry
+                ? new(entry.Place, own.Max(each => each.GracePeriod), entry.Addresses) : null,
         };
     }
 

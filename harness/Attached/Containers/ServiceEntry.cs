@@ -2,15 +2,24 @@ using Testbed.Clients;
 
 namespace Testbed.Harness.Attached.Containers;
 
+/// <summary>Translates between the addresses in a Kubernetes cluster and the tunnels that lead to them.</summary>
+internal interface IPodAddresses
+{
+    /// <summary>Returns the address at which this machine reaches one that a server announces.</summary>
+    string ReachAnnounced(string address);
+
+    /// <summary>Replaces the tunnels in a text by the Pods and Services that the user knows.</summary>
+    string NameTunnels(string text);
+}
+
 /// <summary>The Service of <c>--service</c>. It says how the user's application enters the database.</summary>
 /// <param name="Place">Its namespace and context, for messages.</param>
 /// <param name="IsHeadless">True if its name only resolves to the addresses of its Pods.</param>
 /// <param name="Targets">The port of the Pods behind each of its ports.</param>
 /// <param name="ReadyPods">The Pods to which it sends connections now.</param>
-/// <param name="ReachAnnounced">Returns the address at which this machine reaches one that a server announces.</param>
 internal sealed record ServiceEntry(
     string Place, bool IsHeadless, IReadOnlyDictionary<int, int> Targets, IReadOnlyList<string> ReadyPods,
-    Func<string, string> ReachAnnounced)
+    IPodAddresses Addresses)
 {
     /// <summary>Returns the Service that the user named, or null for the containers of Docker.</summary>
     public static NamedContainer? In(IEnumerable<NamedContainer> all) =>

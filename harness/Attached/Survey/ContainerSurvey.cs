@@ -61,7 +61,7 @@ internal static class ContainerSurvey
             .Where(each => each.Name != each.At).Select(each => $"{each.Name} at {each.At}").ToList();
         store = store.WithAddresses(
             [.. resolved.SelectMany(each => each).Distinct()],
-            changes.Count == 0 ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
+            changes.Count == 0 || ServiceEntry.In(all) is not null ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
         if (store.System.Client.Kind?.Server?.Sentinels?.AddressMap is not { } setting
             || store.ClientSettings.ContainsKey(setting))
         {
@@ -72,7 +72,8 @@ internal static class ContainerSurvey
         if (ServiceEntry.In(all)?.Entry is { } entry)
         {
             var own = store.AttachTo;
-            return store with { System = store.System.Reaching(each => own.Contains(each) ? each : entry.ReachAnnounced(each)) };
+            var system = store.System.Reaching(each => own.Contains(each) ? each : entry.Addresses.ReachAnnounced(each));
+            return store with { System = system };
         }
 
         var servers = new NodeSearch(store.System, store.AttachTo, time).ServersAmong(all)

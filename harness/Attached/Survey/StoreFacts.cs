@@ -87,6 +87,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
     public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
 
+    /// <inheritdoc cref="IPodAddresses.NameTunnels"/>
+    public string NameTunnels(string text) => Containers?.Pods?.Addresses.NameTunnels(text) ?? text;
+
     /// <summary>Says what the roles of this store's nodes can prove.</summary>
     public RoleRules RoleRules()
     {

@@ -129,7 +129,7 @@ internal static class PlanText
 
     private static string Nodes(RunPlan run) => run.Place.Kind switch
     {
-        ClusterKind.Attach => "already running at " + string.Join(",", run.Store.AttachTo)
+        ClusterKind.Attach => "already running at " + run.Store.NameTunnels(string.Join(",", run.Store.AttachTo))
             + (run.Store.Attached?.Members is { } members && members > run.Store.Nodes ? Text($", with {members} members") : "")
             + (run.Store.Attached?.Encryption is { } encryption ? "; " + encryption : ""),
         ClusterKind.Docker => run.Place.Image is { } image ? "containers of " + image

@@ -52,14 +52,20 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
     public IContainerDoor To(V1Pod pod, string container)
     {
         pods.Follow(pod);
-        return new Door(this, new Target(pod.Name(), IsPod: true), container);
+        return new Door(this, new Target(pod.Name()), container);
     }
 
-    public IContainerDoor To(V1Service service) => new Door(
-        this, new Target(ServiceScope.IsHeadless(service) ? service.Name() : service.Spec.ClusterIP), container: null);
+    public IContainerDoor To(V1Service service)
+    {
+        var target = new Target(service.Name()) { Host = ServiceScope.IsHeadless(service) ? service.Name() : service.Spec.ClusterIP };
+        return new Door(this, target, container: null);
+    }
+
+    public string NameTunnels(string text) => _tunnels.Aggregate(text, (named, each) =>
+        named.Replace(each.Value.Value.Address, $"{each.Key.Target.Name}:{each.Key.Port}", StringComparison.Ordinal));
 
     /// <summary>Returns a fixed address for a port of a listed Pod, and of its replacements.</summary>
-    public string AddressOf(string pod, int port) => AddressOf(new Target(pod, IsPod: true), port);
+    public string AddressOf(string pod, int port) => AddressOf(new Target(pod), port);
 
     public string ReachAnnounced(string address)
     {
@@ -73,7 +79,7 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
         var name = NamedContainer.WithoutClusterDomain(host);
         var pod = pods.FirstNameAt(each => ServiceScope.HostsOf(each).Contains(name));
         var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
-        return pod is null ? AddressOf(new Target(host), port) : AddressOf(pod, port);
+        return pod is null ? AddressOf(new Target(host) { Host = host }, port) : AddressOf(pod, port);
     }
 
     /// <summary>Runs a script to its end, and returns its answers. Throws <see cref="KubeException"/>.</summary>
@@ -115,9 +121,9 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
 
     private Task<PodPort> DialAsync(Target target, int port, CancellationToken cancel)
     {
-        if (!target.IsPod)
+        if (target.Host is { } host)
         {
-            return relay.DialAsync(target.Name, port, cancel);
+            return relay.DialAsync(host, port, cancel);
         }
 
         return pods.Current(target.Name) is { Status.PodIP: [_, ..] address } pod && !PodDirectory.HasEnded(pod)
@@ -137,8 +143,12 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
         }
     }
 
-    /// <param name="Name">The first name of a Pod, or else a host as the relay dials it.</param>
-    private sealed record Target(string Name, bool IsPod = false);
+    /// <param name="Name">The first name of a Pod, a Service's name, or an announced host.</param>
+    private sealed record Target(string Name)
+    {
+        /// <summary>The host that the relay dials. Null for a Pod, whose address changes.</summary>
+        public string? Host { get; init; }
+    }
 
     private sealed class Door(PodDoors doors, Target target, string? container) : IContainerDoor
     {

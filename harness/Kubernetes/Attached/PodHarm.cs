@@ -13,19 +13,35 @@ internal static class PodHarm
     private static readonly string[] Inits =
         ["tini", "tini-static", "dumb-init", "catatonit", "docker-init", "runsvdir", "s6-svscan", "sh", "bash"];
 
-    /// <summary>Returns a clause with the reason and a remedy, or null.</summary>
+    /// <summary>Returns a clause with the reason and a fault that the Pod does allow, or null.</summary>
     /// <param name="inside">Null if the node's container has no shell.</param>
     public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside)
     {
+        if (Reason(kind, pod, node, inside) is not { } reason)
+        {
+            return null;
+        }
+
+        var other = Array.Find([FaultKinds.Delete, FaultKinds.Pause], each => Reason(each, pod, node, inside) is null);
+        return $"{reason}, or " + (other is null ? "cause the failover with --trigger" : $"use {other} instead");
+    }
+
+    /// <summary>Returns true if the data are in a directory of the machine, to which the Pod need not return.</summary>
+    public static bool MayLeaveData(V1Pod pod, FoundNode node) =>
+        WhyDataIsLost(pod, node, volume => volume.HostPath is null) is not null;
+
+    /// <summary>Returns the reason and the change of the Pod that would allow the fault, or null.</summary>
+    private static string? Reason(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside)
+    {
         if (kind == FaultKinds.Partition)
         {
-            return pod.Spec.HostNetwork == true ? "it uses its machine's network, which would be cut off too; use delete" : null;
+            return pod.Spec.HostNetwork == true ? "its machine would be cut off too; remove hostNetwork" : null;
         }
 
         if (kind == FaultKinds.Delete)
         {
             return PodDirectory.ControllerOf(pod) is null
-                ? "it has no controller, so nothing would replace it; run it in a StatefulSet, or use pause"
+                ? "it has no controller, so nothing would replace it; run it in a StatefulSet"
                 : WhyDataIsLost(pod, node, OutlivesPod);
         }
 
@@ -40,31 +56,31 @@ internal static class PodHarm
         }
 
         return pod.Spec.RestartPolicy is null or "Always" ? WhyDataIsLost(pod, node, _ => true)
-            : "its restart policy may leave it down; use pause";
+            : "its restart policy may leave it down; set that to Always";
     }
 
     private static string? WhyNoSignals(V1Pod pod, PodInside? inside)
     {
         if (pod.Spec.HostPID == true)
         {
-            return "it shares the processes of its machine; use delete";
+            return "it shares the processes of its machine; remove hostPID";
         }
 
         if (inside is not { HasTimeout: true })
         {
-            return "its container lacks the programs sh and timeout; use delete";
+            return "its container lacks the programs sh and timeout; choose an image with them";
         }
 
         var first = CommandLines.ProgramOf(inside.Commands.FirstOrDefault(""));
         return pod.Spec.ShareProcessNamespace == true || Inits.Contains(first) ? null
             : $"{first} is process 1 of its container, which no signal from within can stop; "
-                + "set shareProcessNamespace in the Pod, or use delete";
+                + "set shareProcessNamespace in the Pod";
     }
 
     /// <param name="survives">Returns true if the fault leaves a volume's files in place.</param>
     private static string? WhyDataIsLost(V1Pod pod, FoundNode node, Func<V1Volume, bool> survives)
     {
-        const string remedy = "keep its data on a persistent volume, or use pause";
+        const string remedy = "keep its data on a persistent volume";
         if (node.IsArbiter)
         {
             return null;

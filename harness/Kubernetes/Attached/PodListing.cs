@@ -14,7 +14,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 internal sealed record PodInside(IReadOnlyList<string> Commands, IReadOnlyList<string> Variables, bool HasTimeout);
 
 /// <summary>The ways into a namespace.</summary>
-internal interface IPodDoors
+internal interface IPodDoors : IPodAddresses
 {
     /// <summary>Looks into a running container. Returns null if it has no shell.</summary>
     Task<PodInside?> LookAsync(V1Pod pod, string container);
@@ -25,9 +25,6 @@ internal interface IPodDoors
     IContainerDoor To(V1Pod pod, string container);
 
     IContainerDoor To(V1Service service);
-
-    /// <inheritdoc cref="ServiceEntry.ReachAnnounced"/>
-    string ReachAnnounced(string address);
 }
 
 /// <summary>Shows the Pods of a Service, and the Services beside it, as the containers of a project.</summary>
@@ -155,8 +152,7 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
     private NamedContainer Of(V1Service service)
     {
         var entry = service != scope.Service ? null : new ServiceEntry(
-            scope.Place, ServiceScope.IsHeadless(service), scope.Targets, scope.Ready.ConvertAll(pod => pod.Name()),
-            doors.ReachAnnounced);
+            scope.Place, ServiceScope.IsHeadless(service), scope.Targets, scope.Ready.ConvertAll(pod => pod.Name()), doors);
         return new NamedContainer("service " + service.Name(), service.Name(), [])
         {
             IsService = true, Entry = entry, Hosts = [.. ServiceScope.HostsOf(service)], Door = doors.To(service),

@@ -20,6 +20,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
     /// <summary>The parts that were opened, of which the last is closed first.</summary>
     private readonly Stack<IAsyncDisposable> _parts = new();
     private readonly Lock _lock = new();
+    private readonly HashSet<string> _warned = [];
     private Task<Session>? _opening;
     private KubeApi? _api;
 
@@ -54,6 +55,11 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
                 }
 
                 UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {name}: {why}"));
+            }
+
+            if (options.Faults.Contains(FaultKinds.Delete) && PodHarm.MayLeaveData(pod, node) && _warned.Add(name))
+            {
+                say($"WARNING: {name} keeps its data in a hostPath, and starts empty if it returns on another machine");
             }
         }
     }
@@ -99,7 +105,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         var pod = Opened(new RelayPod(api, choice) { Warn = say });
         say($"starting the relay Pod {pod.Name} in {scope.Place}; it is deleted at the end");
         await pod.StartAsync(scope.FellowsOf(scope.Behind).Select(each => each.Spec.NodeName).OfType<string>(), _pods, cancel);
-        var relay = Opened(new Relay((port, limit) => PodPort.OpenAsync(api, pod.Name, port, limit), RelayPod.Ports, pod.Key));
+        var relay = Opened(new Relay(ConnectAsync, RelayPod.Ports, pod.Key));
         if (!await relay.AnswersAsync(cancel))
         {
             throw new KubeException($"cannot reach the relay Pod: {relay.Failure}; {RelayPod.ImageAdvice}");
@@ -107,6 +113,10 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
 
         var doors = Opened(new PodDoors(api, _pods, relay));
         return new Session(api, relay, doors, new PartitionHelper(api, _pods, doors, choice.RelayImage));
+
+        Task<PodPort> ConnectAsync(int port, CancellationToken limit) =>
+            _pods.Find(pod.Name) is { } seen && !PodDirectory.HasEnded(seen)
+                ? PodPort.OpenAsync(api, pod.Name, port, limit) : throw new KubeException("it was deleted, or has ended");
     }
 
     private async Task<ServiceScope> ScopeAsync(KubeApi api, string name)

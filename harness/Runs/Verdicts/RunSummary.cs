@@ -131,7 +131,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             FinalState = found.FinalState,
             App = found.App,
             ClientCounters = found.ClientCounters,
-            Notes = [.. notes.Select(store.System.Redact)],
+            Notes = [.. notes.Select(store.NameTunnels).Select(store.System.Redact)],
         };
         return ThresholdCheck.Judge(summary with
         {

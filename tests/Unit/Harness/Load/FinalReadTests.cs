@@ -36,6 +36,16 @@ public sealed class FinalReadTests
     }
 
     [Fact]
+    public void The_concurrency_also_returns_if_the_usual_latency_is_over_half_of_the_timeout()
+    {
+        var (unanswered, seconds) = Read(5_000, perSecond: 1e6, silentSeconds: 10, travelNanos: Second * 6 / 10);
+
+        // One read at a time would take 3,000 s.
+        Assert.Equal(0, unanswered);
+        Assert.InRange(seconds, 10, 150);
+    }
+
+    [Fact]
     public void A_silent_server_is_given_up_when_a_single_key_would_be()
     {
         var (unanswered, seconds) = Read(50, perSecond: 1e6, silentSeconds: 1_000);
@@ -44,7 +54,8 @@ public sealed class FinalReadTests
         Assert.InRange(seconds, 30, 34);
     }
 
-    private static (long Unanswered, double Seconds) Read(int records, double perSecond, int silentSeconds = 0)
+    private static (long Unanswered, double Seconds) Read(
+        int records, double perSecond, int silentSeconds = 0, long travelNanos = 0)
     {
         var bench = new Bench("a", new LoadOptions { Seed = 1 }, $"recordcount={records}");
         bench.LoadAll();
@@ -58,7 +69,8 @@ public sealed class FinalReadTests
             while (bench.Client.Pending.TryDequeue(out var read))
             {
                 idleFrom = Math.Max(idleFrom, now) + (long)(Second / perSecond);
-                ends.Enqueue((read, idleFrom < now + Second), Math.Min(idleFrom, now + Second));
+                var answered = idleFrom + travelNanos;
+                ends.Enqueue((read, answered < now + Second), Math.Min(answered, now + Second));
             }
 
             bench.Pass(Step);

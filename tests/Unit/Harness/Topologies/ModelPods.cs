@@ -70,6 +70,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
             ? ModelNetwork.AddressOf(container, int.Parse(parts[1], CultureInfo.InvariantCulture)) : address;
     }
 
+    public string NameTunnels(string text) => text;
+
     private List<ModelContainer> ContainersOf(Predicate<ModelServer> isMeant) =>
         network.Clusters[0].Servers.FindAll(isMeant).ConvertAll(server => server.Container);
 

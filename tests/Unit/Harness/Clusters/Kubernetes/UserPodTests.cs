@@ -69,7 +69,7 @@ public sealed class UserPodTests
     [InlineData("pause", "StatefulSet", "tini", "hostPID: true,", "it shares the processes")]
     [InlineData("pause", "StatefulSet", null, "", "its container lacks")]
     [InlineData("partition", "StatefulSet", null, "", null)]
-    [InlineData("partition", "StatefulSet", "postgres", "hostNetwork: true,", "it uses its machine's network")]
+    [InlineData("partition", "StatefulSet", "postgres", "hostNetwork: true,", "its machine would be cut off")]
     public void A_fault_is_refused_if_the_Pod_allows_no_real_one(
         string fault, string? owner, string? first, string spec, string? why)
     {
@@ -79,6 +79,20 @@ public sealed class UserPodTests
         var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, Pod("db-0", owner, spec: spec), node, inside);
 
         Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
+    }
+
+    [Theory]
+    [InlineData("delete", null, "tini", "or use pause instead")]
+    [InlineData("delete", null, "postgres", "or cause the failover with --trigger")]
+    [InlineData("pause", null, "postgres", "or cause the failover with --trigger")]
+    [InlineData("pause", "StatefulSet", "postgres", "or use delete instead")]
+    public void A_refusal_offers_only_a_fault_that_would_not_be_refused(string fault, string? owner, string first, string end)
+    {
+        var node = new FoundNode("db-0/db", "db-0", 5432, null);
+
+        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, Pod("db-0", owner), node, new PodInside([first], [], true));
+
+        Assert.EndsWith(end, refusal, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -179,5 +193,7 @@ public sealed class UserPodTests
         public IContainerDoor To(V1Service service) => null!;
 
         public string ReachAnnounced(string address) => address;
+
+        public string NameTunnels(string text) => text;
     }
 }
