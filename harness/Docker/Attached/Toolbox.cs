@@ -16,6 +16,15 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
 {
     private const string PublicImage = "busybox:1.37.0";
 
+    /// <summary>
+    /// The public image's nc ignores that a server has closed, so two copies of dd carry the data. The sendfile of cat
+    /// would lock the output's pipe while it waits.
+    /// </summary>
+    private const string Relay = """
+        exec 7<&0 8>&1 busybox nc "$0" "$1" -e busybox sh -c \
+          '{ exec 8>&- 2>&-; busybox dd bs=64k <&7; kill $$; } & exec busybox dd bs=64k >&8'
+        """;
+
     private readonly ClusterContainers _containers = new(engine, options);
     private readonly Lazy<Task<NodeImage>> _image = new(() => ImageAsync(engine, options.Warn));
 
@@ -51,7 +60,7 @@ internal sealed class Toolbox(Engine engine, ClusterOptions options) : IAsyncDis
     {
         // Servers often trust loopback. Using it would lend that trust to every user of this machine.
         var host = container.Addresses is [var own, ..] ? own : "127.0.0.1";
-        using var far = await ExecAsync(await RelayToAsync(container), hasInput: true, "nc", host, $"{port}");
+        using var far = await ExecAsync(await RelayToAsync(container), hasInput: true, "sh", "-c", Relay, host, $"{port}");
         await Task.WhenAny(
             far.CopyFromAsync(near, cancel), far.CopyOutputToAsync(Stream.Null, near, Stream.Null, cancel));
     }

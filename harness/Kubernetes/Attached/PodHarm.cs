@@ -40,9 +40,7 @@ internal static class PodHarm
 
         if (kind == FaultKinds.Delete)
         {
-            return PodDirectory.ControllerOf(pod) is null
-                ? "it has no controller, so nothing would replace it; run it in a StatefulSet"
-                : WhyDataIsLost(pod, node, OutlivesPod);
+            return WhyNoDeletion(pod, node);
         }
 
         if (WhyNoSignals(pod, inside) is { } why)
@@ -57,6 +55,23 @@ internal static class PodHarm
 
         return pod.Spec.RestartPolicy is null or "Always" ? WhyDataIsLost(pod, node, _ => true)
             : "its restart policy may leave it down; set that to Always";
+    }
+
+    private static string? WhyNoDeletion(V1Pod pod, FoundNode node)
+    {
+        if (PodDirectory.ControllerOf(pod) is not { } controller)
+        {
+            return "it has no controller, so nothing would replace it; run it in a StatefulSet";
+        }
+
+        if (WhyDataIsLost(pod, node, OutlivesPod) is { } why)
+        {
+            return why;
+        }
+
+        // These controllers do not wait until the old Pod has stopped, whatever the Deployment's strategy is.
+        return controller.Kind is "ReplicaSet" or "ReplicationController" or "Job" && !node.IsArbiter
+            ? $"its {controller.Kind} would start a second server on its volume while it still runs; run it in a StatefulSet" : null;
     }
 
     private static string? WhyNoSignals(V1Pod pod, PodInside? inside)

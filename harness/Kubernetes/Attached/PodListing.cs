@@ -32,6 +32,9 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
 {
     private const int MaxPods = 100;
 
+    /// <summary>True if the run must know every coordinator, since a partition cuts the primary off from them.</summary>
+    public bool Partitions { get; init; }
+
     public static string IdOf(string pod, string container) => $"{pod}/{container}";
 
     public static (string Pod, string Container) PartsOf(string id) => (id.Split('/')[0], id.Split('/')[1]);
@@ -58,6 +61,10 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
         {
             // The harness has no business with the logins of the installation's other databases.
             all.RemoveAll(each => KnownServer.All.Except(meant).Any(other => each.Runs(other.Programs)));
+            if (Partitions && meant.Exists(server => server.Sentinels is not null) && !all.Exists(each => each.IsSentinel))
+            {
+                all.AddRange((await ReadAsync([.. scope.Pods.Except(fellows)], chosen)).Where(each => each.IsSentinel));
+            }
         }
         else if (chosen.Count == 0 && behind.Exists(each => KnownServer.All.Any(each.MayLeadTo)))
         {
@@ -74,7 +81,8 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
     private async Task<List<NamedContainer>> ReadAsync(List<V1Pod> pods, Dictionary<V1Pod, int?> chosen)
     {
         UsageException.ThrowIf(pods.Count > MaxPods,
-            $"--service: more than {MaxPods} Pods may belong to the database; name the Service of the servers themselves");
+            $"--service: more than {MaxPods} Pods may belong to the database; give it a namespace of its own, "
+            + "or give all its Pods the same label app.kubernetes.io/instance");
         var byPod = await Task.WhenAll(pods.Select(async pod =>
         {
             var containers = await Task.WhenAll(pod.Spec.Containers.Select(container => ReadAsync(pod, container)));

@@ -31,7 +31,7 @@ internal sealed class PodNodes(KubeApi api, Relay relay, IReadOnlyList<UserPod> 
     [
         .. from node in nodes
            where node.WasRestartedUnasked
-           select $"WARNING: {node.Name} restarted more often than it was deleted or killed, perhaps after a failed liveness probe",
+           select $"{node.Name} was restarted by something other than a fault, such as a trigger or its liveness probe",
         .. from node in nodes
            let name = node.Current?.Metadata.Name ?? node.Name
            where name != node.Name

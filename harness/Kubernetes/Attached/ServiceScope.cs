@@ -1,4 +1,5 @@
 using k8s.Models;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Reports;
 
@@ -23,7 +24,7 @@ internal sealed class ServiceScope
     {
         Place = place;
         Services = [.. services];
-        Pods = [.. pods.Where(pod => !PodDirectory.HasEnded(pod))];
+        Pods = [.. pods.Where(pod => !PodDirectory.HasEnded(pod) && pod.GetLabel(ContainerLabels.Cluster) is null)];
         var offers = string.Join(", ", Services.Take(MaxOffers).Select(each => each.Name()));
         Service = Services.Find(each => each.Name() == name) ?? throw new UsageException(TableLayout.Printable(
             $"--service: there is no Service '{name}' in {place}; "
@@ -53,7 +54,7 @@ internal sealed class ServiceScope
 
     public List<V1Service> Services { get; }
 
-    /// <summary>All Pods that have not ended.</summary>
+    /// <summary>The user's Pods that have not ended.</summary>
     public List<V1Pod> Pods { get; }
 
     public List<V1Pod> Behind { get; }

@@ -34,7 +34,8 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
 
         var session = await _opening;
         var scope = await ScopeAsync(session.Api, choice.Service!.Name);
-        return await new PodListing(scope, session.Doors, DateTime.UtcNow).ListAsync(choice.Names);
+        var listing = new PodListing(scope, session.Doors, DateTime.UtcNow) { Partitions = choice.Service.Partitions };
+        return await listing.ListAsync(choice.Names);
     }
 
     /// <summary>Checks every node, since a role may move to any of them.</summary>

@@ -14,8 +14,11 @@ internal sealed class StallLog
     /// <summary>An echo may be this much later than twice its best time. No outage is shorter.</summary>
     private const long JitterNanos = 100_000_000;
 
-    /// <summary>The time that clients need to replace the connections that broke together with the echo's.</summary>
-    private const long ReconnectNanos = 1_000_000_000;
+    /// <summary>After a stall of this length, the clients have usually given up on their connections.</summary>
+    private const long TimeoutNanos = 1_000_000_000;
+
+    /// <summary>The time that clients need to replace their connections. It counts as a part of the stall.</summary>
+    private const long ReconnectNanos = 1_500_000_000;
 
     private readonly Lock _lock = new();
     private readonly List<Period> _stalls = [];
@@ -35,7 +38,8 @@ internal sealed class StallLog
             _bestNanos = Math.Min(_bestNanos, nowNanos - sentNanos);
             if (Current(nowNanos) is { } stall)
             {
-                _stalls.Add(_isBroken ? stall with { Until = nowNanos + ReconnectNanos } : stall);
+                var reconnects = _isBroken || stall.Length >= TimeoutNanos;
+                _stalls.Add(reconnects ? stall with { Until = nowNanos + ReconnectNanos } : stall);
             }
 
             _answeredNanos = nowNanos;

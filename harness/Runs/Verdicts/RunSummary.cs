@@ -347,8 +347,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
         if (place.HasService && LongestProxyPause(metrics) is { } stall)
         {
-            notes.Add($"the way through the API server and the relay stalled for {Units.Nanos(stall)}, which is not "
-                + "counted as an outage; latencies and failed operations include it");
+            notes.Add($"the way through the API server and the relay stalled, and disturbed the load for {Units.Nanos(stall)}; "
+                + "that is not counted as an outage, but latencies and failed operations include it");
         }
         else if (LongestProxyPause(metrics) is { } proxyPause)
         {

@@ -42,7 +42,9 @@ public sealed class RelayTests
                 var stalls = log.Take(now).ConvertAll(stall => new Period(stall.From + now, stall.Until + now));
 
                 Assert.Equal(delayed.Count, stalls.Count);
-                Assert.All(delayed, period => Assert.Equal(period.Length, period.CoveredBy(stalls)));
+                Assert.All(delayed, period => Assert.Equal(period.Length, period.CoveredBy(Period.Union(stalls))));
+                Assert.All(delayed.Zip(stalls), pair => Assert.True(
+                    pair.First.Length < 1000 * Milli || pair.Second.Until >= pair.First.Until + (1000 * Milli)));
                 Assert.Empty(log.Take(now));
             });
 
@@ -56,7 +58,7 @@ public sealed class RelayTests
 
         Assert.Equal([new Period(-9 * Milli, 0)], log.Take(10 * Milli));
         log.Answered(19 * Milli, 20 * Milli);
-        Assert.Equal([new Period(-19 * Milli, 1000 * Milli)], log.Take(20 * Milli));
+        Assert.Equal([new Period(-19 * Milli, 1500 * Milli)], log.Take(20 * Milli));
         Assert.Equal(1, log.Breaks);
     }
 

@@ -61,6 +61,8 @@ public sealed class UserPodTests
 
     [Theory]
     [InlineData("delete", null, "postgres", "", "it has no controller")]
+    [InlineData("delete", "ReplicaSet", "postgres", "", "its ReplicaSet would start a second server")]
+    [InlineData("delete", "Cluster", "postgres", "", null)]
     [InlineData("pause", null, "/usr/bin/dumb-init -c", "", null)]
     [InlineData("pause", "StatefulSet", "postgres", "", "postgres is process 1")]
     [InlineData("kill", "StatefulSet", "/usr/bin/python3 patroni", "", "python3 is process 1")]
@@ -112,6 +114,21 @@ public sealed class UserPodTests
         Assert.Equal("clerk", listed.Variable("ALL_username"));
         var login = Assert.Single(listed.Logins);
         Assert.Equal(("clerk", "of shop-app", "orders"), (login.User, login.Password, login.Database));
+    }
+
+    [Theory]
+    [InlineData(false, "db-0")]
+    [InlineData(true, "db-0 watcher-1")]
+    public async Task Only_a_partition_looks_for_Sentinels_that_share_nothing_with_their_servers(bool partitions, string expected)
+    {
+        V1Pod[] pods = [Pod("db-0"), Pod("watcher-1", owner: "ReplicaSet"), Pod("web-2", owner: null)];
+        string[] commands = ["redis-server", "redis-sentinel", "node"];
+        Array.ForEach(pods, pod => pod.Spec.Containers[0].Command = [commands[Array.IndexOf(pods, pod)]]);
+        var listing = new PodListing(Scope("shop", pods), new NoShell(), DateTime.UtcNow) { Partitions = partitions };
+
+        var listed = await listing.ListAsync([]);
+
+        Assert.Equal(expected, string.Join(' ', listed.Select(each => each.Pod).OfType<string>()));
     }
 
     [Theory]
