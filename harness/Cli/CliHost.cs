@@ -61,7 +61,8 @@ internal static class CliHost
         using var terminate = PosixSignalRegistration.Create(PosixSignal.SIGTERM, OnSignal);
         using var hangUp = PosixSignalRegistration.Create(PosixSignal.SIGHUP, OnSignal);
         await using var containers = new Docker.Attached.UserContainers();
-        await using var pods = new Kubernetes.Attached.UserPods(line => Console.Error.WriteLine(TableLayout.Printable(line)));
+        await using var pods = new Kubernetes.Attached.UserPods(
+            line => Console.Error.WriteLine(TableLayout.Printable(line)));
         var context = CliContext.OfProcess(args) with { UserContainers = containers, UserPods = pods };
         var exitCode = await RunAsync(context, stop.Token);
         if (output.Failure is not { } failure)

@@ -60,7 +60,9 @@ internal static class KubeRights
             _ => true,
         });
 
-    /// <summary>Returns the permissions of <c>--service</c>. The role <c>edit</c> lacks only one for partitions.</summary>
+    /// <summary>
+    /// Returns the permissions of <c>--service</c>. The role <c>edit</c> lacks only one for partitions.
+    /// </summary>
     internal static IEnumerable<(string Resource, string Verb)> OfService(bool partitions) => Each(
     [
         ("pods", ["create", "delete", "list", "watch"]),

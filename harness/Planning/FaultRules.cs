@@ -42,7 +42,8 @@ internal static class FaultRules
         }
 
         CheckContainers(run, store, plan);
-        run = Apply(run, SlowFailover.Resolve(run.Faults, store, plan) ?? SlowFailover.OfGracePeriod(run.Faults, store));
+        run = Apply(run, SlowFailover.Resolve(run.Faults, store, plan));
+        run = Apply(run, SlowFailover.OfGracePeriod(run.Faults, store));
         if (run.Place.NodeDiskBytes is null && plan.Faults.Any(fault => fault.Kind == FaultKinds.DiskFull))
         {
             run = run.With(run.Spec.Derive(Flags.NodeDisk, DiskToFillBytes));
@@ -135,8 +136,8 @@ internal static class FaultRules
             $"no single node says that it is the primary; name a node, as in --fault {(found.Pods is null ? "kill" : "delete")}:n0@10s ({found.Describe()})",
             Flags.Schedule);
 
-        UsageException.ThrowIf(
-            !plan.IsSequence && plan.Faults.Any(fault => fault.Kind == FaultKinds.Delete && fault.HealAtNanos - fault.AtNanos > 1),
+        var deletions = plan.Faults.Where(fault => fault.Kind == FaultKinds.Delete);
+        UsageException.ThrowIf(!plan.IsSequence && deletions.Any(fault => fault.HealAtNanos - fault.AtNanos > 1),
             "--fault: Kubernetes replaces a deleted Pod at once, so delete has no duration; omit 'for'", Flags.Fault);
 
         var needsReplica = plan.Faults.Any(fault => fault is { Target.Kind: TargetKind.Follower, IfPossible: false });

@@ -158,7 +158,8 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
                 + "give its URL in --nodes");
         }
 
-        if (database.Sentinels is { } sentinels && service is null && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
+        if (database.Sentinels is { } sentinels && service is null
+            && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
         {
             notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
         }

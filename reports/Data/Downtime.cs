@@ -70,7 +70,8 @@ public static class Downtime
         ReportClock clock = ReportClock.Of(summary);
 
         // A deleted Pod serves for an unknown part of its grace period.
-        if (Deepest(Spans([.. faults.Where(fault => fault.Kind != FaultKinds.Delete.Name)], nodes, clock)) is not DownSpan down)
+        faults = [.. faults.Where(fault => fault.Kind != FaultKinds.Delete.Name)];
+        if (Deepest(Spans(faults, nodes, clock)) is not DownSpan down)
         {
             return null;
         }

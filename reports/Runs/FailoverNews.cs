@@ -34,7 +34,7 @@ internal static class FailoverNews
         Outage[] outages = [.. completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
-        bool mayBeHidden = findings.Run.Manifest.ClusterFacts.ContainsKey(Manifest.RelayFact)
+        bool mayBeHidden = findings.Run.Manifest.HasRelay
             && findings.Run.Summary.Causes.Any(cause => cause is { Kind: CauseKind.PartlyJudged, Fault: not null });
         string bound = outages.All(outage => outage.HasEnded) && !(mayBeHidden && outages.Length > 0) ? "" : "at least ";
         string worst = bound + Units.Nanos(series.WorstWritesDownNs);
@@ -45,9 +45,14 @@ internal static class FailoverNews
         // Losses directly follow the split brain that caused them.
         bool precedesLosses = findings.LostWrites > 0 && findings.Run.Summary.SplitBrains is null;
         yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
-        if (fault == FaultKinds.Delete.Name)
+    }
+
+    /// <summary>Keeps the result of a handover from being taken for that of a failure.</summary>
+    public static IEnumerable<News> OfDeletions(Findings findings)
+    {
+        if (findings.Run.Faults.Any(row => row.Kind == FaultKinds.Delete.Name && row.AppliedNs is not null))
         {
-            yield return new News(NewsRank.Aftermath, "A deleted Pod shuts down in order, so a crash may take longer");
+            yield return new News(NewsRank.Aftermath, "A deleted Pod shuts down gracefully, so a crash may take longer");
         }
     }
 

@@ -101,7 +101,7 @@ internal static class Provenance
                     kind.Untested!)),
             If(m => IsOn(m, ClusterKind.Attach) && kinds.Count > 0 && !HasContainers(m),
                 "Faults were injected by commands from the store description. Probes confirmed that they took effect; side effects were not checked."),
-            If(m => m.ClusterFacts.ContainsKey(Manifest.RelayFact),
+            If(m => m.HasRelay,
                 "The latency of an application in the cluster: all latencies include the API server and a relay Pod."),
             kinds.Count > 0 || runs.Any(run => run.Summary.Outages is [_, ..]) ? null
                 : "No fault was applied, so availability under failures was not tested.",

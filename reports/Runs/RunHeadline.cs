@@ -58,6 +58,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         RoleNews.Of,
         ContainerNews.Effects,
         Failures,
+        FailoverNews.OfDeletions,
     ];
 
     /// <summary>

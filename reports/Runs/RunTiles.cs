@@ -154,7 +154,7 @@ internal static class RunTiles
     {
         foreach (OperationSummary o in findings.Total)
         {
-            string name = $"p99 of {OperationWords.Plural(o.Operation)}";
+            string name = $"p99 of {OperationWords.Plural(o.Operation)}" + (findings.Run.Manifest.HasRelay ? ", with the relay" : "");
             double p99 = LatencyPoint.P99.Of(o);
             double? Calm(string when) => findings.Run.Summary.OutsideOutages
                 ?.FirstOrDefault(row => row.Operation == o.Operation && row.When == when)?.P99Us;

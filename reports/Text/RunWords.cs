@@ -102,7 +102,7 @@ internal static class RunWords
     {
         if (m.Cluster == ClusterKind.Attach.Name())
         {
-            return "already running";
+            return m.HasRelay ? "already running, reached through a relay Pod" : "already running";
         }
 
         return m.Cluster == ClusterKind.Process.Name() ? "local processes" : $"{m.Cluster} cluster";

@@ -13,6 +13,9 @@ public sealed record Manifest
     /// <summary>The key in <see cref="ClusterFacts"/> of a run whose latencies include a relay in Kubernetes.</summary>
     public const string RelayFact = "relay";
 
+    [JsonIgnore]
+    public bool HasRelay => ClusterFacts.ContainsKey(RelayFact);
+
     public string Schema { get; init; } = "testbed.manifest/1";
 
     public required string RunId { get; init; }

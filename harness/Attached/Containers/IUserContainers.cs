@@ -56,6 +56,8 @@ internal interface IUserNodes : IAsyncDisposable
     /// <inheritdoc cref="ICluster.Flaws"/>
     IReadOnlyList<Cause> Flaws => [];
 
-    /// <summary>Returns the periods since the last call in which the way to the store stalled, relative to now.</summary>
+    /// <summary>
+    /// Returns the periods since the last call in which the way to the store stalled, relative to now.
+    /// </summary>
     IReadOnlyList<Period> TakeStalls() => [];
 }

@@ -57,8 +57,8 @@ internal interface IContainerDoor
 }
 
 /// <summary>
-/// A running container that <c>--compose</c>, <c>--containers</c> or <c>--service</c> names. A Kubernetes Service counts
-/// as a container without processes.
+/// A running container that <c>--compose</c>, <c>--containers</c> or <c>--service</c> names. A Kubernetes Service
+/// counts as a container without processes.
 /// </summary>
 /// <param name="Commands">The command lines of its processes. They may hold passwords, so never show them.</param>
 internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<string> Commands) : IServerContainer

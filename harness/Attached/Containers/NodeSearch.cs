@@ -49,13 +49,14 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
             .ThenBy(node => addresses.TakeWhile(address => address != node.Address).Count()).ToList();
         var own = all.Where(each => nodes.Exists(node => node.Id == each.Id)).ToList();
         var others = all.Except(own).Where(each => !each.IsService).ToList();
-        var neighbours = others.Where(each => !own.Exists(node => node.Pod is not null && node.Pod == each.Pod));
+        var neighbours = others.Where(each => !own.Exists(node => node.Pod is not null && node.Pod == each.Pod))
+            .DistinctBy(each => each.Pod ?? each.Id);
         var directories = candidates.Where(each => each.Server.IsCoordinator).Select(each => each.Node.Id);
         var primaries = isCircle ? await UsedAmongAsync(leaders, cancel) : leaders;
         return new FoundContainers(
             nodes, primaries is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
             [.. others.Where(each => each.IsCoordinator || directories.Contains(each.Id)).Select(each => each.Id)],
-            [.. neighbours.DistinctBy(each => each.Pod ?? each.Id).Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
+            [.. neighbours.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
             Writers = writers,
             Pods = ServiceEntry.In(all)?.Entry is { } entry

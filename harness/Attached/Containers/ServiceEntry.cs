@@ -25,7 +25,9 @@ internal sealed record ServiceEntry(
     public static NamedContainer? In(IEnumerable<NamedContainer> all) =>
         all.FirstOrDefault(each => each.Entry is not null);
 
-    /// <summary>Leaves out the databases to which the Service does not lead, if it is known to lead to another.</summary>
+    /// <summary>
+    /// Leaves out the databases to which the Service does not lead, if it is known to lead to another.
+    /// </summary>
     public List<ProjectDatabase> Narrow(List<ProjectDatabase> found, IReadOnlyList<NamedContainer> all)
     {
         var ids = Behind(all).ConvertAll(each => each.Id);

@@ -72,7 +72,8 @@ internal static class ContainerSurvey
         if (ServiceEntry.In(all)?.Entry is { } entry)
         {
             var own = store.AttachTo;
-            var system = store.System.Reaching(each => own.Contains(each) ? each : entry.Addresses.ReachAnnounced(each));
+            var system = store.System.Reaching(
+                each => own.Contains(each) ? each : entry.Addresses.ReachAnnounced(each));
             return store with { System = system };
         }
 

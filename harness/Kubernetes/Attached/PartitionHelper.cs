@@ -36,8 +36,8 @@ internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, PodDoors d
     {
         var name = await AddAsync(pod, script, dryRun: null);
         var poll = TimeProvider.System.PollAsync(Poll, NamedPod.StartTimeout, CancellationToken.None);
-        await poll.UntilAsync(() => pods.Find(pod) is null || State() is { Running: not null } or { Terminated: not null }
-            || State()?.Waiting?.Message is not null);
+        await poll.UntilAsync(() => pods.Find(pod) is null
+            || State() is { Running: not null } or { Terminated: not null } or { Waiting.Message: not null });
         return State() is { Running: not null } ? await ShellStream.AttachAsync(api, pod, name)
             : throw new NodeControlException($"the ephemeral container {name} did not start: {PodReading.StateOf(State())}");
 
@@ -46,14 +46,15 @@ internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, PodDoors d
     }
 
     /// <summary>
-    /// Returns the addresses of the servers that a Pod uses. Its manager's lease may be in any of them, behind a Service
-    /// or in the API server.
+    /// Returns the addresses of the servers that a Pod uses. Its manager's lease may be in any of them, behind a
+    /// Service or in the API server.
     /// </summary>
     public async Task<List<string>> ServersOfAsync(string pod, string container)
     {
         var (answers, _) = await doors.RunAsync(pod, container, PodScripts.Sockets);
         var sockets = OpenSocket.In(answers.FirstOrDefault("")).ToList();
-        var listening = sockets.Where(each => each.Role == SocketRole.Listening).Select(each => each.Local.Port).ToList();
+        var listening = sockets.Where(each => each.Role == SocketRole.Listening)
+            .Select(each => each.Local.Port).ToList();
         List<string> addresses =
         [
             .. from socket in sockets

@@ -15,7 +15,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 /// Opens ways into the user's Pods and Services, and keeps them until it is disposed. Even probes go through the relay:
 /// a forwarded port arrives from loopback, and would lend the server's trust in that to every user of this machine.
 /// </summary>
-internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IPodDoors, IAsyncDisposable
+internal sealed class PodDoors(KubeApi api, PodDirectory pods, RelayClient relay) : IPodDoors, IAsyncDisposable
 {
     private static readonly TimeSpan AnswerTimeout = TimeSpan.FromSeconds(20);
 
@@ -24,7 +24,8 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
 
     public async Task<PodInside?> LookAsync(V1Pod pod, string container)
     {
-        if (await RunAsync(pod.Name(), container, PodScripts.Look) is not ([var commands, var variables, var timeout], _))
+        var (answers, _) = await RunAsync(pod.Name(), container, PodScripts.Look);
+        if (answers is not [var commands, var variables, var timeout])
         {
             return null;
         }
@@ -57,8 +58,8 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
 
     public IContainerDoor To(V1Service service)
     {
-        var target = new Target(service.Name()) { Host = ServiceScope.IsHeadless(service) ? service.Name() : service.Spec.ClusterIP };
-        return new Door(this, target, container: null);
+        var host = ServiceScope.IsHeadless(service) ? service.Name() : service.Spec.ClusterIP;
+        return new Door(this, new Target(service.Name()) { Host = host }, container: null);
     }
 
     public string NameTunnels(string text) => _tunnels.Aggregate(text, (named, each) =>
@@ -115,9 +116,11 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, Relay relay) : IP
         _shells.Dispose();
     }
 
-    private string AddressOf(Target target, int port) => _tunnels
-        .GetOrAdd((target, port), _ => new(() => new PodTunnel(target.Name, port, cancel => DialAsync(target, port, cancel))))
-        .Value.Address;
+    private string AddressOf(Target target, int port)
+    {
+        var tunnel = new Lazy<PodTunnel>(() => new(target.Name, port, cancel => DialAsync(target, port, cancel)));
+        return _tunnels.GetOrAdd((target, port), tunnel).Value.Address;
+    }
 
     private Task<PodPort> DialAsync(Target target, int port, CancellationToken cancel)
     {

@@ -39,7 +39,8 @@ internal sealed class PodFaults(
             return await PauseAsync(fault, node, pod);
         }
 
-        var evidence = fault.Kind == FaultKinds.Kill ? await KillAsync(fault, node, pod) : await DeleteAsync(fault, node, pod);
+        var evidence = fault.Kind == FaultKinds.Kill
+            ? await KillAsync(fault, node, pod) : await DeleteAsync(fault, node, pod);
         node.Ends++;
         return evidence;
     }
@@ -122,7 +123,8 @@ internal sealed class PodFaults(
             foreach (var (one, node) in nodes.Index())
             {
                 var isAway = away.Contains(one);
-                var peers = nodes.Where((_, other) => target.AreApart(one, other, nodes.Count) && (isAway || !away.Contains(other)));
+                var peers = nodes.Where(
+                    (_, other) => target.AreApart(one, other, nodes.Count) && (isAway || !away.Contains(other)));
                 if (await CutAsync(fault, node, [.. peers], isAway) is { } cut)
                 {
                     begun = cuts.Count == 0 ? Stopwatch.GetTimestamp() : begun;
@@ -139,8 +141,13 @@ internal sealed class PodFaults(
         _heals[fault.Id] = async _ =>
         {
             var counters = await Task.WhenAll(cuts.Select(cut => EndAsync(cut.Fault)));
-            return counters.Contains(null) ? new Refuted(EndedEarly) : BlackholeRoutes.Removed(
-                counters.Sum(after => BlackholeRoutes.UnroutedIn(after!)) - cuts.Sum(cut => BlackholeRoutes.UnroutedIn(cut.Fault.Answer)));
+            if (counters.Contains(null))
+            {
+                return new Refuted(EndedEarly);
+            }
+
+            var before = cuts.Sum(cut => BlackholeRoutes.UnroutedIn(cut.Fault.Answer));
+            return BlackholeRoutes.Removed(counters.Sum(after => BlackholeRoutes.UnroutedIn(after!)) - before);
         };
         return new Backdated("blackhole routes in " + string.Join(", ", cuts.Select(cut => cut.Pod)), Stopwatch.GetElapsedTime(begun));
     }

@@ -6,7 +6,9 @@ using Testbed.Harness.Kubernetes.Pods;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 
-/// <summary>Refuses the faults that would do lasting harm to a user's Pod, or would not be what their name says.</summary>
+/// <summary>
+/// Refuses the faults that would do lasting harm to a user's Pod, or would not be what their name says.
+/// </summary>
 internal static class PodHarm
 {
     /// <summary>Programs that only start others and wait for them. They need not be stopped with the server.</summary>
@@ -83,7 +85,7 @@ internal static class PodHarm
 
         if (inside is not { HasTimeout: true })
         {
-            return "its container lacks the programs sh and timeout; choose an image with them";
+            return "its container lacks the program sh or timeout; choose an image with both";
         }
 
         var first = CommandLines.ProgramOf(inside.Commands.FirstOrDefault(""));
@@ -105,7 +107,8 @@ internal static class PodHarm
         var mounts = (
             from mount in container.VolumeMounts ?? []
             join volume in pod.Spec.Volumes ?? [] on mount.Name equals volume.Name
-            where mount.ReadOnlyProperty != true && volume is { Secret: null, ConfigMap: null, Projected: null, DownwardAPI: null }
+            where mount.ReadOnlyProperty != true
+            where volume is { Secret: null, ConfigMap: null, Projected: null, DownwardAPI: null }
             orderby mount.MountPath.Length descending
             select (Path: mount.MountPath, IsKept: survives(volume))).ToList();
         if (node.DataDirectory is ['/', ..] data)
@@ -115,7 +118,8 @@ internal static class PodHarm
         }
 
         // Without the directory, the data may be in any volume that is not meant for sockets or temporary files.
-        var candidates = mounts.FindAll(mount => !DataPlaces.IsTemporary(mount.Path) && !DataPlaces.IsScratch(mount.Path));
+        var candidates = mounts.FindAll(
+            mount => !DataPlaces.IsTemporary(mount.Path) && !DataPlaces.IsScratch(mount.Path));
         if (candidates.Count == 0)
         {
             return $"it has no volume, so its data would go with it; {remedy}";

@@ -32,7 +32,9 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
 {
     private const int MaxPods = 100;
 
-    /// <summary>True if the run must know every coordinator, since a partition cuts the primary off from them.</summary>
+    /// <summary>
+    /// True if the run must know every coordinator, since a partition cuts the primary off from them.
+    /// </summary>
     public bool Partitions { get; init; }
 
     public static string IdOf(string pod, string container) => $"{pod}/{container}";
@@ -61,7 +63,8 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
         {
             // The harness has no business with the logins of the installation's other databases.
             all.RemoveAll(each => KnownServer.All.Except(meant).Any(other => each.Runs(other.Programs)));
-            if (Partitions && meant.Exists(server => server.Sentinels is not null) && !all.Exists(each => each.IsSentinel))
+            var mayBeWatched = meant.Exists(server => server.Sentinels is not null);
+            if (Partitions && mayBeWatched && !all.Exists(each => each.IsSentinel))
             {
                 all.AddRange((await ReadAsync([.. scope.Pods.Except(fellows)], chosen)).Where(each => each.IsSentinel));
             }
@@ -160,7 +163,8 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
     private NamedContainer Of(V1Service service)
     {
         var entry = service != scope.Service ? null : new ServiceEntry(
-            scope.Place, ServiceScope.IsHeadless(service), scope.Targets, scope.Ready.ConvertAll(pod => pod.Name()), doors);
+            scope.Place, ServiceScope.IsHeadless(service), scope.Targets,
+            scope.Ready.ConvertAll(pod => pod.Name()), doors);
         return new NamedContainer("service " + service.Name(), service.Name(), [])
         {
             IsService = true, Entry = entry, Hosts = [.. ServiceScope.HostsOf(service)], Door = doors.To(service),

@@ -8,7 +8,7 @@ using Testbed.Results;
 namespace Testbed.Harness.Kubernetes.Attached;
 
 /// <summary>The nodes of an attached store that run in a user's Pods.</summary>
-internal sealed class PodNodes(KubeApi api, Relay relay, IReadOnlyList<UserPod> nodes, PodFaults faults) : IUserNodes
+internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<UserPod> nodes, PodFaults faults) : IUserNodes
 {
     private bool _wasLost;
 
@@ -16,7 +16,9 @@ internal sealed class PodNodes(KubeApi api, Relay relay, IReadOnlyList<UserPod> 
 
     public required IReadOnlyList<string> ProbeAddresses { get; init; }
 
-    /// <summary>The measured round trip already includes the relay. This allows for the variation of that way.</summary>
+    /// <summary>
+    /// The measured round trip already includes the relay. This allows for the variation of that way.
+    /// </summary>
     public TimeSpan ProbeDelay => TimeSpan.FromMilliseconds(100);
 
     public IReadOnlyDictionary<string, string> Facts { get; } = new Dictionary<string, string>

@@ -3,7 +3,9 @@ using static Testbed.Harness.Kubernetes.Pods.ShellStream;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 
-/// <summary>The scripts that run in a user's Pod. They need only a POSIX shell, <c>cat</c> and <c>timeout</c>.</summary>
+/// <summary>
+/// The scripts that run in a user's Pod. They need only a POSIX shell, <c>cat</c> and <c>timeout</c>.
+/// </summary>
 internal static class PodScripts
 {
     /// <summary>A fault ends by itself this long after the last line from the harness.</summary>

@@ -79,7 +79,9 @@ internal sealed class ServiceScope
         return [host, .. names, .. (pod.Status?.PodIPs ?? []).Select(each => each.Ip)];
     }
 
-    /// <summary>Returns the Pods that may belong to one database with these. The servers decide which ones do.</summary>
+    /// <summary>
+    /// Returns the Pods that may belong to one database with these. The servers decide which ones do.
+    /// </summary>
     public List<V1Pod> FellowsOf(List<V1Pod> some) => Pods.FindAll(pod => some.Exists(
         other => other == pod || PodDirectory.AreSiblings(pod, other)
             || (pod.GetLabel(InstanceLabel) is { } instance && instance == other.GetLabel(InstanceLabel))));

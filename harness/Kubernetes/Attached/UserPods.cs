@@ -105,8 +105,9 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         var scope = await ScopeAsync(api, choice.Name);
         var pod = Opened(new RelayPod(api, choice) { Warn = say });
         say($"starting the relay Pod {pod.Name} in {scope.Place}; it is deleted at the end");
-        await pod.StartAsync(scope.FellowsOf(scope.Behind).Select(each => each.Spec.NodeName).OfType<string>(), _pods, cancel);
-        var relay = Opened(new Relay(ConnectAsync, RelayPod.Ports, pod.Key));
+        var machines = scope.FellowsOf(scope.Behind).Select(each => each.Spec.NodeName).OfType<string>();
+        await pod.StartAsync(machines, _pods, cancel);
+        var relay = Opened(new RelayClient(ConnectAsync, RelayPod.Ports, pod.Key));
         if (!await relay.AnswersAsync(cancel))
         {
             throw new KubeException($"cannot reach the relay Pod: {relay.Failure}; {RelayPod.ImageAdvice}");
@@ -136,5 +137,5 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         return part;
     }
 
-    private sealed record Session(KubeApi Api, Relay Relay, PodDoors Doors, PartitionHelper Helper);
+    private sealed record Session(KubeApi Api, RelayClient Relay, PodDoors Doors, PartitionHelper Helper);
 }

@@ -14,7 +14,9 @@ namespace Testbed.Harness.Kubernetes.Relays;
 /// </summary>
 internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDisposable
 {
-    /// <summary>BusyBox's listeners have a backlog of one, so each port takes only one new connection at a time.</summary>
+    /// <summary>
+    /// BusyBox's listeners have a backlog of one, so each port takes only one new connection at a time.
+    /// </summary>
     public static readonly int[] Ports = [.. Enumerable.Range(7100, 9)];
 
     /// <summary>
@@ -82,7 +84,10 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
             Weight = 100,
             Preference = new() { MatchFields = [new() { Key = "metadata.name", OperatorProperty = "NotIn", Values = [machine] }] },
         });
-        pod.Spec.Affinity = new() { NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [.. terms] } };
+        pod.Spec.Affinity = new V1Affinity
+        {
+            NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [.. terms] },
+        };
         return pod;
     }
 

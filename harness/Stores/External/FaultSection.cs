@@ -31,7 +31,8 @@ internal sealed partial record FaultSection : JsonSection
         Array.Find(OnProcess, kind => kind.Name == name) ?? FaultKinds.Described(name, Away);
 
     /// <summary>Returns true for a custom fault that needs no undo and has no probe, as a planned switchover.</summary>
-    public bool MayBeSwitchover(string name) => FaultKinds.FindReserved(name) is null && Undo.Count == 0 && Evidence is null;
+    public bool MayBeSwitchover(string name) =>
+        FaultKinds.FindReserved(name) is null && Undo.Count == 0 && Evidence is null;
 
     public static void CheckName(string name, JsonPart part) =>
         part.Refuse(!Name().IsMatch(name), "has an invalid name; use lowercase letters, digits and hyphens");

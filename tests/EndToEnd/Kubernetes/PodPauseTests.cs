@@ -4,7 +4,9 @@ using Testbed.Tests.EndToEnd.Compose;
 
 namespace Testbed.Tests.EndToEnd.Kubernetes;
 
-/// <summary>The script with which <c>--service</c> pauses a user's container, with kubectl in the harness's place.</summary>
+/// <summary>
+/// The script with which <c>--service</c> pauses a user's container, with kubectl in the harness's place.
+/// </summary>
 [OnKubernetes]
 public sealed class PodPauseTests
 {

@@ -63,7 +63,7 @@ public sealed partial class ManualTests
     public async Task Every_run_of_processes_in_the_manual_passes_a_dry_run()
     {
         Array.ForEach(["etcd", "redis-server", "nats-server", "mongod", "python3"], program => Installed.Program(program));
-        var runs = Commands().Where(words => !words.Contains("--cluster") && !words.Contains("--compose")
+        var runs = Commands().Where(words => !words.Intersect(["--cluster", "--compose", "--service"]).Any()
             && !words.Any(word => word.Contains("://", StringComparison.Ordinal) || word.StartsWith('$'))
             && !words.Any(word => word.Contains("Server=", StringComparison.Ordinal))
             && words is ["run" or "compare" or "find-rate", ['-', ..], ..]).ToList();

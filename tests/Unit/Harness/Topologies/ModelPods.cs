@@ -26,7 +26,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
     public (ModelContainer Container, int Port) Target => _setup.Service switch
     {
         ServiceKind.Proxy => (Backends[0], network.Topology.Fronts[0].Port),
-        ServiceKind.Primary => (network.Containers.Single(each => each.Service == PodSetup.Name), network.Topology.Main.Port),
+        ServiceKind.Primary =>
+            (network.Containers.Single(each => each.Service == PodSetup.Name), network.Topology.Main.Port),
         _ => (Backends[0], Backends[0].Ports[0]),
     };
 
@@ -53,7 +54,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
     public Task<PodInside?> LookAsync(V1Pod pod, string container)
     {
         var model = ModelOf(container);
-        return Task.FromResult<PodInside?>(new(ModelCompose.CommandsOf(network, model), model.Variables, HasTimeout: true));
+        return Task.FromResult<PodInside?>(
+            new(ModelCompose.CommandsOf(network, model), model.Variables, HasTimeout: true));
     }
 
     public Task<IReadOnlyDictionary<string, string>> SecretAsync(string name) =>
@@ -106,7 +108,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
             Status = new()
             {
                 PodIPs = [new() { Ip = container.InnerAddress }],
-                ContainerStatuses = [new() { Name = container.Id, State = new() { Running = new() { StartedAt = DateTime.UnixEpoch } } }],
+                ContainerStatuses =
+                    [new() { Name = container.Id, State = new() { Running = new() { StartedAt = DateTime.UnixEpoch } } }],
             },
         };
     }

@@ -39,7 +39,8 @@ internal sealed class TopologyGenerator(int seed)
         // Only a manager that elects a primary also moves the Service's endpoint.
         int[] all = [.. Enumerable.Range(0, main.Members.Count(each => each.HoldsData))];
         var service = main.Layout == Layout.Elected
-            ? new Front(PodSetup.Name, main.Port, Route.Primary, all) : new Front(PodSetup.Name, main.Port, Route.Fixed, [0]);
+            ? new Front(PodSetup.Name, main.Port, Route.Primary, all)
+            : new Front(PodSetup.Name, main.Port, Route.Fixed, [0]);
         return topology with
         {
             Fronts = kind == ServiceKind.Primary ? [.. topology.Fronts, service] : topology.Fronts,

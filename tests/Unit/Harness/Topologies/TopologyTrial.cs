@@ -18,6 +18,9 @@ namespace Testbed.Tests.Unit.Topologies;
 internal sealed record Attempt(
     string Command, FinishedRun? Run, string Text, ModelNetwork Network, ModelCompose Project)
 {
+    /// <summary>The notes of the search, if the command ran.</summary>
+    public string Notes { get; init; } = "";
+
     /// <summary>The containers in the plan of a command that was only planned, or null.</summary>
     public FoundContainers? Planned { get; init; }
 }
@@ -87,7 +90,7 @@ internal sealed partial class TopologyTrial
     {
         var main = Topology.Main;
         var admin = main.Admin.Length == 0 ? "default" : main.Admin;
-        var text = attempt.Run is null ? attempt.Text : attempt.Text[..^attempt.Run.Text.Length];
+        var text = attempt.Run is null ? attempt.Text : attempt.Notes;
         foreach (var offer in Offer().Matches(text).Select(match => match.Value))
         {
             yield return offer.Replace("USER", admin, StringComparison.Ordinal).Replace("DATABASE", Database.Name, StringComparison.Ordinal)
@@ -133,8 +136,8 @@ internal sealed partial class TopologyTrial
 
                 var run =
                     await RunExecutor.MakeAsync(request, PlainView.Quiet(TextWriter.Null), CancellationToken.None);
-                var text = string.Join('\n', [.. spec.Notes, run.Text]);
-                return new Attempt(command, run, text.Replace(authority, "ca.pem", StringComparison.Ordinal), network, project);
+                var notes = string.Join('\n', spec.Notes).Replace(authority, "ca.pem", StringComparison.Ordinal);
+                return new Attempt(command, run, $"{notes}\n{run.Text}".TrimStart(), network, project) { Notes = notes };
             });
         }
         catch (Exception e) when (e is UsageException or AttachException)

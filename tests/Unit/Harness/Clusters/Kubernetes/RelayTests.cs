@@ -67,8 +67,9 @@ public sealed class RelayTests
     {
         AppCall[] calls =
         [
-            new(0, Milli, AppReply.Ok), new(1100 * Milli, 900 * Milli, AppReply.Ok), new(1200 * Milli, Milli, AppReply.Failed),
-            new(1300 * Milli, 8000 * Milli, AppReply.Failed), new(2100 * Milli, Milli, AppReply.Failed),
+            new(0, Milli, AppReply.Ok), new(1100 * Milli, 900 * Milli, AppReply.Ok),
+            new(1200 * Milli, Milli, AppReply.Failed), new(1300 * Milli, 8000 * Milli, AppReply.Failed),
+            new(2100 * Milli, Milli, AppReply.Failed),
         ];
 
         var judged = AppLog.WithoutStalled(calls, [new Period(1000 * Milli, 2000 * Milli)], 10_000 * Milli);

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Kubernetes.Relays;
 /// Opens connections inside the cluster through a <see cref="RelayPod"/>. It keeps a few open as far as the relay, so
 /// that the API server's handshakes do not prolong an outage. An echo takes the same way, and shows when that stalls.
 /// </summary>
-internal sealed class Relay : IAsyncDisposable
+internal sealed class RelayClient : IAsyncDisposable
 {
     /// <summary>A load balancer in front of the API server may drop an idle connection without notice.</summary>
     private const long MaxIdleNanos = 30_000_000_000;
@@ -27,7 +27,7 @@ internal sealed class Relay : IAsyncDisposable
     private readonly Task _working;
 
     /// <param name="open">Connects to a port of the relay.</param>
-    public Relay(Func<int, CancellationToken, Task<PodPort>> open, IReadOnlyList<int> ports, string key)
+    public RelayClient(Func<int, CancellationToken, Task<PodPort>> open, IReadOnlyList<int> ports, string key)
     {
         _open = open;
         _key = key;
