@@ -8,7 +8,8 @@ using Testbed.Results;
 namespace Testbed.Harness.Kubernetes.Attached;
 
 /// <summary>The nodes of an attached store that run in a user's Pods.</summary>
-internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<UserPod> nodes, PodFaults faults) : IUserNodes
+internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<UserPod> nodes, PodFaults faults)
+    : IUserNodes
 {
     private bool _wasLost;
 

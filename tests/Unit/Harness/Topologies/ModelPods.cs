@@ -9,6 +9,8 @@ namespace Testbed.Tests.Unit.Topologies;
 /// <summary>Shows a model as the objects of a namespace, from which the real listing makes its containers.</summary>
 internal sealed class ModelPods(ModelNetwork network) : IPodDoors
 {
+    private static readonly DateTime Started = DateTime.UnixEpoch;
+
     private readonly PodSetup _setup = network.Topology.Pods!;
 
     /// <summary>The containers to which the Service sends connections at first.</summary>
@@ -48,7 +50,7 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         };
         var pods = network.Containers.Where(each => each.Service != PodSetup.Name).Select(PodOf);
         var scope = new ServiceScope(choice.Service!.Name, "the namespace shop", [service], [slice], pods);
-        return await new PodListing(scope, this, DateTime.UnixEpoch.AddDays(1)).ListAsync(choice.Names);
+        return await new PodListing(scope, this, Started.AddDays(1)).ListAsync(choice.Names);
     }
 
     public Task<PodInside?> LookAsync(V1Pod pod, string container)
@@ -109,7 +111,7 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
             {
                 PodIPs = [new() { Ip = container.InnerAddress }],
                 ContainerStatuses =
-                    [new() { Name = container.Id, State = new() { Running = new() { StartedAt = DateTime.UnixEpoch } } }],
+                    [new() { Name = container.Id, State = new() { Running = new() { StartedAt = Started } } }],
             },
         };
     }
