@@ -49,7 +49,8 @@ internal sealed class FinalReadPhase(LoadEngine engine, int concurrency, long pa
         }
         else if (!isQuick && slot.StartNanos >= Math.Max(_answeredNanos, _halvedNanos) && HasAttemptsLeft(slot))
         {
-            (_limit, _halvedNanos) = (Math.Max(1, Limit / 2), slot.EndNanos);
+            _limit = Math.Max(1, Limit / 2);
+            _halvedNanos = slot.EndNanos;
         }
 
         // With fewer reads at once, the keys of a silent store would take much longer to exhaust their attempts.

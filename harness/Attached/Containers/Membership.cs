@@ -11,8 +11,10 @@ internal static class Membership
 
     /// <param name="entries">The server that responded at each of the client's addresses.</param>
     /// <param name="areChosen">True if the user named each candidate, which settles what the servers leave open.</param>
+    /// <param name="behind">The ids of the containers to which the platform says that the addresses lead.</param>
     public static List<Candidate> Of(
-        List<Candidate> candidates, IReadOnlyDictionary<string, ServerDescription> entries, bool areChosen)
+        List<Candidate> candidates, IReadOnlyDictionary<string, ServerDescription> entries, bool areChosen,
+        IReadOnlyList<string>? behind = null)
     {
         if (candidates.Find(each => each.Failure is not null) is { } silent)
         {
@@ -24,6 +26,11 @@ internal static class Membership
         }
 
         var reached = entries.SelectMany(entry => Behind(entry.Key, entry.Value, candidates)).Distinct().ToList();
+        if (reached.Count == 0 && behind is not null && !entries.Values.Any(NamesItsServers))
+        {
+            reached = candidates.FindAll(each => behind.Contains(each.Node.Id));
+        }
+
         if (reached.Count == 0)
         {
             var addresses = string.Join(", ", entries.Keys);

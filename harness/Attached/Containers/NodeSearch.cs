@@ -31,7 +31,9 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
 
         var inquiry = new ServerInquiry(system, new ContainerNames(all), addresses[0], time);
         var candidates = await inquiry.AskAsync(servers, triesClient: true, _ => true, cancel);
-        var members = Membership.Of(candidates, entries, areChosen);
+        var service = ServiceEntry.In(all);
+        var behind = service is not null && addresses.All(service.Door.IsTunnel) ? service.Entry!.Behind(all) : null;
+        var members = Membership.Of(candidates, entries, areChosen, behind?.ConvertAll(each => each.Id));
 
         // Separate servers that began as copies of one data directory may still share their group.
         var leaders = members.FindAll(each => each.Leads);
@@ -59,7 +61,7 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
             [.. neighbours.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
             Writers = writers,
-            Pods = ServiceEntry.In(all)?.Entry is { } entry
+            Pods = service?.Entry is { } entry
                 ? new(entry.Place, own.Max(each => each.GracePeriod), entry.Addresses) : null,
         };
     }

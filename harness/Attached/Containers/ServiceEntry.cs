@@ -74,7 +74,8 @@ internal sealed record ServiceEntry(
         Entrance Through(int own) => new([$"{host}:{own}"], $"through the Service {host}:{own}");
     }
 
-    private List<NamedContainer> Behind(IEnumerable<NamedContainer> all) =>
+    /// <summary>Returns the containers of the Pods to which it sends connections now.</summary>
+    public List<NamedContainer> Behind(IEnumerable<NamedContainer> all) =>
         [.. all.Where(each => ReadyPods.Contains(each.Pod))];
 
     private int? PortTo(int target) =>

@@ -10,6 +10,8 @@ internal sealed class ModelDoor(ModelNetwork network, ModelContainer container) 
     public int? PortBehind(string address) =>
         network.Find(address) is var (found, port) && found == container ? port : null;
 
+    public bool IsTunnel(string address) => OnlyPort is { } port && address == ModelNetwork.AddressOf(container, port);
+
     public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
         new ModelTunnel(container, node with { Port = OnlyPort ?? node.Port });
 

@@ -36,6 +36,14 @@ public sealed class TopologyTests
         Assert.True(trial.Findings.Count == 0, trial.Story);
     }
 
+    [Fact]
+    public void The_endpoints_say_where_a_Service_leads_if_the_user_may_not_ask_the_server()
+    {
+        var trial = Try(new TopologyGenerator(300152).DrawInPods());
+
+        Assert.True(trial.Findings.Count == 0, trial.Story);
+    }
+
     [Theory]
     [MemberData(nameof(Recordings))]
     public async Task The_describers_conclude_the_same_from_the_model_as_from_real_servers(string file)
