@@ -26,6 +26,8 @@ public sealed class ExternalStoreTests : IDisposable
         ["--image-tag"] = ("i", Docker),
         ["--certificates"] = ("tls", "--cluster attach --nodes a:1"), ["--context"] = ("c", Kubernetes),
         ["--compose"] = ("shop", "--cluster attach --nodes a:1"), ["--containers"] = ("db", "--cluster attach --nodes a:1"),
+        ["--service"] = ("shop", "--cluster attach --nodes a:1"),
+        ["--relay-image"] = ("i", "--cluster attach --nodes a:1 --service shop"),
         ["--namespace"] = ("n", Kubernetes), ["--harness-image"] = ("h", Kubernetes),
         ["--machine-wait"] = ("1s", Kubernetes), ["--node-selector"] = ("a=b", Kubernetes), ["--workload"] = ("a", ""),
         ["--property"] = ("zeropadding=9", ""), ["--data-set"] = ("d", "--cluster attach --nodes a:1"),
@@ -92,7 +94,8 @@ public sealed class ExternalStoreTests : IDisposable
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
                 && o.Name != "--image-tags" // It needs a single store; see ImageChoiceTests.
                 && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
-                && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
+                && (subcommand.Name, o.Name) is not
+                    ("rerun" or "shrink", "--data-set" or "--compose" or "--containers" or "--service" or "--relay-image")
                 && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted" or "--app")))
             {
                 var (value, beside) = SampleOf(option);
