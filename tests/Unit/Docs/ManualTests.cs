@@ -63,7 +63,8 @@ public sealed partial class ManualTests
     public async Task Every_run_of_processes_in_the_manual_passes_a_dry_run()
     {
         Array.ForEach(["etcd", "redis-server", "nats-server", "mongod", "python3"], program => Installed.Program(program));
-        var runs = Commands().Where(words => !words.Intersect(["--cluster", "--compose", "--service"]).Any()
+        string[] ofOtherClusters = ["--cluster", "--compose", "--service", "--image-tag", "--image-tags"];
+        var runs = Commands().Where(words => !words.Intersect(ofOtherClusters).Any()
             && !words.Any(word => word.Contains("://", StringComparison.Ordinal) || word.StartsWith('$'))
             && !words.Any(word => word.Contains("Server=", StringComparison.Ordinal))
             && words is ["run" or "compare" or "find-rate", ['-', ..], ..]).ToList();
