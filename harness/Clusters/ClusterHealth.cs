@@ -70,11 +70,20 @@ internal sealed record ClusterHealth(
     public int Others(int node, Func<NodeShare, bool> are) =>
         Nodes.Where((s, i) => i != node && are(s)).Count();
 
-    private static NodeShare ShareOf(
-        SystemDescription system, NodeStatus status) =>
-        status.IsRemoved ? NodeShare.Removed
-            : system.BuiltIn?.Votes(status) == false ? NodeShare.Recovering
-            : status.IsCaughtUp ? NodeShare.Whole : NodeShare.Votes;
+    private static NodeShare ShareOf(SystemDescription system, NodeStatus status)
+    {
+        if (status.IsRemoved)
+        {
+            return NodeShare.Removed;
+        }
+
+        if (system.BuiltIn is { } builtIn && !builtIn.Votes(status))
+        {
+            return NodeShare.Recovering;
+        }
+
+        return status.IsCaughtUp ? NodeShare.Whole : NodeShare.Votes;
+    }
 
     /// <summary>
     /// Returns the member count according to the leader or, without a leader, the node with the highest applied index.

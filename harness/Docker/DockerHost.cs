@@ -184,9 +184,14 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
             string[] direct = [.. _ids.Select((_, node) => At(_network.AddressOf(node), ClientPort))];
             var inside = Places(options.System, direct);
-            var plan = !launch.LinkProxy ? null
-                : BuiltIn is not null ? new LinkPlan(direct, LinkAt)
-                : LinkPlan.Shared(inside, Launcher.ReachedPorts, LinkAt);
+            LinkPlan? plan = null;
+            if (launch.LinkProxy)
+            {
+                plan = BuiltIn is null
+                    ? LinkPlan.Shared(inside, Launcher.ReachedPorts, LinkAt)
+                    : new LinkPlan(direct, LinkAt);
+            }
+
             inside = plan?.Places is [_, ..] reached ? reached : inside;
             _access.Expose(
             [

@@ -193,12 +193,27 @@ internal static class FaultSupport
             + $"use one of {string.Join<FaultKind>(", ", InUserContainers)}";
     }
 
-    private static string? WhyNoCommand(FaultKind kind, SystemDescription system) =>
-        system.FaultCommands.ContainsKey(kind.Name) ? null
-        : system.BuiltIn is not null ? "faults cannot be injected into an attached cluster; leave faults out"
-        : system.FaultCommands.Count > 0
-            ? $"the store description of {system.Name} has no commands for {kind}, only for {string.Join(", ", system.FaultCommands.Keys)}"
-        : $"faults in an attached cluster require --compose, --containers, --service, or commands under \"faults\" in the store description of {system.Name}";
+    private static string? WhyNoCommand(FaultKind kind, SystemDescription system)
+    {
+        if (system.FaultCommands.ContainsKey(kind.Name))
+        {
+            return null;
+        }
+
+        if (system.BuiltIn is not null)
+        {
+            return "faults cannot be injected into an attached cluster; leave faults out";
+        }
+
+        if (system.FaultCommands.Count > 0)
+        {
+            var known = string.Join(", ", system.FaultCommands.Keys);
+            return $"the store description of {system.Name} has no commands for {kind}, only for {known}";
+        }
+
+        return "faults in an attached cluster require --compose, --containers, --service, "
+            + $"or commands under \"faults\" in the store description of {system.Name}";
+    }
 
     private static bool NeedsRedirect(FaultKind kind, SystemDescription system) =>
         kind is { NeedsLinkProxy: true, Links.Clients: false } && !system.Launcher.PeersUseProxy;

@@ -191,8 +191,13 @@ internal sealed class PersistentHost(string path, ClusterState state, TimeProvid
         var (former, system) = (state.Ports, state.System);
 
         // External nodes may store each other's addresses from their first start on.
-        var written = system.BuiltIn is null ? former.Count
-            : system.BuiltIn.ChangesMembers && state.Members.Any(member => member.Joins) ? state.Members.Count : 0;
+        var written = former.Count;
+        if (system.BuiltIn is { } builtIn)
+        {
+            var hasJoiners = builtIn.ChangesMembers && state.Members.Any(member => member.Joins);
+            written = hasJoiners ? state.Members.Count : 0;
+        }
+
         var wanted = basePort > 0 ? Ports.From(basePort, former.Count) : former;
         var others = new Queue<int>(Ports.Choose(former.Count));
         int[] free = [.. wanted.Select(port => port > 0 && Ports.IsFree(port) ? port : others.Dequeue())];
