@@ -66,7 +66,15 @@ public static class SweepReport
     private static ComparisonResult Write(SweepModel model, string outDirectory, ChartPainter? painter)
     {
         bool isVaried = model.Plan.Axes.Count > 0;
-        ComparisonResult result = new(SweepDocument.Of(model), outDirectory, isVaried ? "sweep" : "compare", painter);
+        bool isOverview = model.Plan.IsOverview && model.Pairs.Count > 0;
+        Document document = isOverview ? OverviewDocument.Of(model) : SweepDocument.Of(model);
+        ComparisonResult result = new(document, outDirectory, isVaried ? "sweep" : "compare", painter);
+        if (isOverview)
+        {
+            string markdown = Document.WriteFile(outDirectory, "sweep.md", MarkdownWriter.Write(document));
+            result = result with { Files = [.. result.Files, markdown, .. SavedSweep.WriteRules(model.Plan, outDirectory)] };
+        }
+
         string csv = Path.Combine(outDirectory, "sweep.csv");
         CsvRows.Write(csv, SweepDocument.Rows(model));
         if (NodesDownFigure.Of(model) is { } figure)

@@ -52,6 +52,9 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>True if the run stands alone, so that its defaults need not match those of other runs.</summary>
     public bool IsSingle { get; init; }
 
+    /// <summary>True if a series sets the length of its runs, so that a workload file's limits do not apply.</summary>
+    public bool IgnoresFileLength { get; init; }
+
     /// <summary>The kind of comparison or gate round that the run belongs to.</summary>
     public RoundKind Round { get; init; }
 

@@ -8,8 +8,8 @@ namespace Testbed.Harness.Planning;
 /// <summary>
 /// Determines when the measurement ends: after <c>operationcount</c> operations or after the duration, whichever comes
 /// first. The duration is <c>--duration</c>, else the workload's <c>maxexecutiontime</c>, else the default. An explicit
-/// <c>--duration</c> overrides the limits in a workload file. The limits in the bundled workloads are ignored, because
-/// they are YCSB's tiny examples.
+/// <c>--duration</c> overrides the limits in a workload file, and so does a series that sets its own lengths. The
+/// limits in the bundled workloads are ignored, because they are YCSB's tiny examples.
 /// </summary>
 /// <param name="Operations">The limit of operations, or null.</param>
 /// <param name="Notes">The lines that explain when the run ends.</param>
@@ -19,7 +19,7 @@ internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<str
     /// At a fixed rate, the duration is capped at the time that the operations need, so that faults are scheduled
     /// within the run.
     /// </summary>
-    public static RunLength Of(LoadSettings load, DataSettings data, WorkloadSpec workload)
+    public static RunLength Of(LoadSettings load, DataSettings data, WorkloadSpec workload, bool ignoresFile)
     {
         var isDurationTyped = load.IsDurationChosen || load.UntilInterrupted
             || load.Shape.HasStages;
@@ -33,16 +33,21 @@ internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<str
         if (workload.MaxExecutionSeconds > 0)
         {
             var max = workload.MaxExecutionSeconds * 1_000_000_000;
-            notes.AddRange(isDurationTyped && max != nanos
-                ? [Overruled("maxexecutiontime", workload.MaxExecutionSeconds, nanos)] : []);
-            nanos = isDurationTyped ? nanos : max;
+            if (!isDurationTyped && !IsIgnored("maxexecutiontime"))
+            {
+                nanos = max;
+            }
+            else if (max != nanos)
+            {
+                notes.Add(Overruled("maxexecutiontime", workload.MaxExecutionSeconds));
+            }
         }
 
         long? count = data.SaysOperationCount && workload.OperationCount > 0
             ? workload.OperationCount : null;
-        if (count is { } ofFile && isDurationTyped && !data.Properties.ContainsKey("operationcount"))
+        if (count is { } ofFile && (isDurationTyped || ignoresFile) && !data.Properties.ContainsKey("operationcount"))
         {
-            notes.Add(Overruled("operationcount", ofFile, nanos));
+            notes.Add(Overruled("operationcount", ofFile));
             count = null;
         }
 
@@ -68,10 +73,12 @@ internal sealed record RunLength(long Nanos, long? Operations, IReadOnlyList<str
         }
 
         return new RunLength(nanos, count, notes);
-    }
 
-    private static string Overruled(string property, long value, long nanos) =>
-        $"{property}={value} has no effect: --duration {DurationText.Format(nanos)} was given";
+        bool IsIgnored(string property) => ignoresFile && !data.Properties.ContainsKey(property);
+
+        string Overruled(string property, long value) => $"{property}={value} has no effect: " + (isDurationTyped
+            ? $"--duration {DurationText.Format(nanos)} was given" : "this command sets the length of its runs");
+    }
 
     /// <summary>
     /// Returns the factor by which n Poisson arrivals may exceed their mean duration. Allows six standard deviations,

@@ -164,7 +164,7 @@ internal static class RunResolver
             run = run.With(run.Spec.Derive(Flags.Duration, ofStages));
         }
 
-        var length = RunLength.Of(run.Load, run.Data, workload);
+        var length = RunLength.Of(run.Load, run.Data, workload, run.Context.IgnoresFileLength);
         var spec = length.Nanos == run.Load.DurationNanos ? run.Spec : run.Spec.Derive(Flags.Duration, length.Nanos);
         if (length.Operations is { } limit)
         {

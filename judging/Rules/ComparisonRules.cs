@@ -9,6 +9,9 @@ public sealed record ComparisonRules(double Level = 0.05, double MinimumEffect =
     /// <summary>True to look for regressions, false to estimate every metric to its target precision.</summary>
     public bool IsGate { get; init; }
 
+    /// <summary>True if the rows of a report on several workloads are the primary metrics.</summary>
+    public bool IsOverview { get; init; }
+
     public IReadOnlyList<FailRule> FailOn { get; init; } = [];
 
     /// <summary>Sentences that describe how the rounds were run. Empty if the user chose the number of runs.</summary>

@@ -9,6 +9,9 @@ internal sealed record AlignedRun(Findings Run, double Zero, double Until, doubl
 {
     public const double WindowSeconds = WindowSeries.WindowNs / 1e9;
 
+    /// <summary>The faults of this part.</summary>
+    public IReadOnlyList<FaultSpan> Faults { get; private init; } = [];
+
     /// <summary>
     /// Returns one part for each wave of a kill round, and otherwise the whole run. Zero is the leader's kill, or else
     /// the first fault, or else the start of measurement.
@@ -31,7 +34,10 @@ internal sealed record AlignedRun(Findings Run, double Zero, double Until, doubl
         AlignedRun Around(IReadOnlyList<FaultSpan> faults, double until)
         {
             double zero = faults.Where(fault => pair.IsLeaderKill(fault.Id)).Concat(faults).FirstOrDefault().Start;
-            return new AlignedRun(run, zero, until, faults.Where(f => f.Healed).Min(fault => (double?)fault.Back));
+            return new AlignedRun(run, zero, until, faults.Where(f => f.Healed).Min(fault => (double?)fault.Back))
+            {
+                Faults = faults,
+            };
         }
     }
 

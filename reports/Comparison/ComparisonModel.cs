@@ -219,15 +219,16 @@ internal sealed class ComparisonModel
         bool isSliced = own.All(pair => pair.IsSliced);
         double? noise = !isSliced && NoiseFloor.Of(baseline) is double b && NoiseFloor.Of(candidate) is double c
             ? Math.Max(b, c) : null;
+        bool isInOverview = Rules.IsOverview && OverviewRow.Of(metric, this) is not null;
         return new PairedMetric(metric.Key, metric.Label, metric.Direction, baseline, candidate, noise)
         {
-            IsCounted = metric.IsCounted, IsPrimary = metric.IsPrimary, IsTail = metric.IsTail,
-            IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision,
-            AlphaWeight = metric.AlphaWeight, Round = metric.Round, Precision = metric.Precision,
+            IsCounted = metric.IsCounted, IsPrimary = Rules.IsOverview ? isInOverview : metric.IsPrimary,
+            IsTail = metric.IsTail, IsSliced = isSliced, IsSteady = metric.Precision == Reports.Metrics.SteadyPrecision,
+            AlphaWeight = isInOverview ? 1 : metric.AlphaWeight, Round = metric.Round, Precision = metric.Precision,
             FailOn = [.. Rules.FailOn.Where(rule => MetricOf(rule)?.Key == metric.Key)],
             Seeds = [.. own.Select(pair => pair.Baseline.Run.Manifest.Seed)],
             Pooled = Rules.IsJudgedOnce ? Pool(metric, own) : null,
-            IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round == RoundKind.Kill),
+            IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round == RoundKind.Kill || isInOverview),
         };
     }
 

@@ -30,7 +30,10 @@ internal sealed class FailoverSummary
     public string Sentences => $"Clients stall for {baseline.Stall} when {baseline.Label} loses {Victims(baseline)}, "
         + $"and for {candidate.Stall} when {candidate.Label} "
         + (Victims(candidate) == Victims(baseline) ? "does" : "loses " + Victims(candidate))
-        + $": {Verdict}.{Alarms(baseline)}{Alarms(candidate)}";
+        + $": {Verdict}.{Warnings}";
+
+    /// <summary>States any missing failover or lost write. Each sentence has a space before it.</summary>
+    public string Warnings => Alarms(baseline) + Alarms(candidate);
 
     private Table Facts
     {

@@ -96,8 +96,9 @@ internal static class HtmlWriter
 
     private static string Write(List<Column> all, int rows)
     {
-        // Move verdict columns right after the name column, so that they stay visible on narrow screens.
-        Column[] columns = [all[0], .. all.Skip(1).OrderBy(column => column.Tones is null)];
+        // Move a single verdict column right after the name column, so that it stays visible on narrow screens.
+        bool hasOneVerdict = all.Count(column => column.Tones is not null) == 1;
+        Column[] columns = [all[0], .. all.Skip(1).OrderBy(column => hasOneVerdict && column.Tones is null)];
         static string Cell(string tag, Column column, string html) =>
             $"<{tag}{(column.IsLeft ? "" : " class=\"n\"")}>{html}</{tag}>";
         string Row(int i) => Each(columns, column => Cell("td", column, column.Tones is null

@@ -100,7 +100,10 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
             top += row[0].Height + (isLast ? below : 16);
         }
 
-        return WithNote(chart, margin + (chart.Columns * columnWidth), top, placed, []);
+        // A figure for print has no heading, so its conditions go below it.
+        double width = margin + (chart.Columns * columnWidth);
+        PlacedText[] conditions = chart.IsWide ? Paragraph(chart.Subtitle, 11.5, width, top + 11) : [];
+        return WithNote(chart, width, top + (conditions.Length * TextLine), placed, conditions);
     }
 
     /// <summary>Completes a layout with the chart's note, which begins below <paramref name="top"/>.</summary>

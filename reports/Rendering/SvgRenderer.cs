@@ -95,6 +95,7 @@ internal sealed class SvgRenderer
     private static string Room(Panel panel) => panel.LeftPadding switch
     {
         _ when panel.Side.Count > 0 => " rows",
+        > 120 => " rows",
         > 80 => " names",
         _ => "",
     };

@@ -4,31 +4,32 @@ using Testbed.Judging;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Charts the latency of repeated runs through their faults. Each side has a column, reads and writes have a row each,
-/// and the runs are aligned at their first fault.
+/// Charts the latency of repeated runs through their faults. Each group of runs has a column, and reads and writes have
+/// a row each. The runs, or the waves of their kills, are aligned at their first fault.
 /// </summary>
 internal static class FaultTimeline
 {
+    /// <summary>The time before a wave of kills that is shown. The previous wave has ended by then.</summary>
+    private const double LeadSeconds = 0.3;
+
     private static readonly LegendEntry Slowest = new("slowest", Tone.Ink);
     private static readonly LegendEntry Median = new("median", Tone.Sky);
 
     /// <summary>Returns no panel unless every run has a measured fault, and a side's runs share a schedule.</summary>
     public static Panel[] Panels(IReadOnlyList<(string Name, Findings[] Runs)> sides)
     {
-        Findings[] all = [.. sides.SelectMany(side => side.Runs)];
-        if (all.Any(run => Measured(run).Length == 0) || !sides.All(side => ShareSchedule(side.Runs)))
+        FaultSpan[][] all = [.. sides.SelectMany(side => side.Runs).Select(Measured)];
+        if (all.Any(faults => faults.Length == 0) || !sides.All(side => side.Runs.Length > 0 && ShareSchedule(side.Runs)))
         {
             return [];
         }
 
-        bool areKills = all.SelectMany(Measured).All(fault => fault.Kind == FaultKinds.Kill.Name);
+        bool areKills = all.SelectMany(faults => faults).All(fault => fault.Kind == FaultKinds.Kill.Name);
         string word = areKills ? "kill" : "fault";
         LegendEntry onset = new(word + " (vertical)", Tone.Vermilion);
         LegendEntry healing = new(areKills ? "restart" : "healing", Tone.Muted, LegendShape.Dashed);
-        AlignedRun[] aligned = [.. all.Select(Align)];
-        Axis x = AxisScales.Linear(
-            $"seconds since the first {word}", -aligned.Min(run => run.Zero), aligned.Min(run => run.Until - run.Zero), 6)
-            with { Grid = false };
+        AlignedRun[][] parts = [.. sides.Select(side => side.Runs.SelectMany(Align).ToArray())];
+        Axis[] xs = [.. parts.Select(own => TimeAxis(own, word))];
         Panel[] panels = [.. Row("reads", run => run.Reads), .. Row("writes", run => run.Writes)];
         LegendEntry[] legend = [Slowest, Median, onset, healing];
         return [.. panels.Select((panel, i) => i == 0 ? panel with { Legend = legend } : panel)];
@@ -37,20 +38,17 @@ internal static class FaultTimeline
         {
             Mark[][] curves =
             [
-                .. sides.Select(side => (Mark[])
+                .. parts.Zip(xs, (own, x) => (Mark[])
                 [
-                    .. Curve(side.Runs, series, windows => windows.P50Us, x, Median, width: 2),
-                    .. Curve(side.Runs, series, windows => windows.MaxUs, x, Slowest, width: 1),
+                    .. Curve(own, series, windows => windows.P50Us, x, Median, width: 2),
+                    .. Curve(own, series, windows => windows.MaxUs, x, Slowest, width: 1),
                 ]),
             ];
             Axis y = LatencyAxis("latency of " + kind, curves);
-
-            // Leave room above the curves for the name of the primary's kill.
-            y = y with { Max = double.Lerp(y.Min, y.Max, 1.08) };
             return curves.All(marks => marks.Length == 0) ? [] : sides.Select((side, i) => new Panel
             {
-                Title = ChartNames.Shortened([.. sides.Select(each => each.Name)], 28)[i], X = x, Y = y, Height = 140,
-                Marks = [.. Events(side.Runs, x, y, onset, healing), .. curves[i].OrderBy(mark => mark is LineMark)],
+                Title = side.Name, X = xs[i], Y = y, Height = 140,
+                Marks = [.. Events(parts[i], xs[i], onset, healing), .. curves[i].OrderBy(mark => mark is LineMark)],
             });
         }
     }
@@ -65,28 +63,29 @@ internal static class FaultTimeline
 
     private static FaultSpan[] Measured(Findings run) => [.. run.Faults.Where(fault => fault.Start >= 0)];
 
-    private static bool ShareSchedule(Findings[] runs) => runs.All(run => run.Run
-        .PlannedFaults.Select(fault => fault.AtNanos)
-        .SequenceEqual(runs[0].Run.PlannedFaults.Select(fault => fault.AtNanos)));
+    /// <summary>Kill rounds differ only in their number of waves.</summary>
+    private static bool ShareSchedule(Findings[] runs) => runs.All(run => run.Run.Manifest.Round == RoundKind.Kill
+        || run.Run.PlannedFaults.Select(fault => fault.AtNanos)
+            .SequenceEqual(runs[0].Run.PlannedFaults.Select(fault => fault.AtNanos)));
 
-    private static AlignedRun Align(Findings run) =>
-        new(run, Measured(run)[0].Start, run.Run.Summary.MeasuredNs / 1e9, Healed: null);
+    private static IEnumerable<AlignedRun> Align(Findings run) =>
+        AlignedRun.Of(new RunPair(run, run), run).Select(part => part with { Zero = part.Faults[0].Start });
+
+    private static Axis TimeAxis(AlignedRun[] parts, string word)
+    {
+        double lead = Math.Max(LeadSeconds, parts.Min(part => part.Zero));
+        double end = Quantiles.Median([.. parts.Select(part => part.Until - part.Zero)]);
+        return AxisScales.Linear($"seconds since the first {word}", -lead, end, 5) with { Grid = false };
+    }
 
     /// <summary>Draws a line at the median start of each fault, and of its healing.</summary>
-    private static IEnumerable<Mark> Events(Findings[] runs, Axis x, Axis y, LegendEntry onset, LegendEntry healing)
+    private static IEnumerable<Mark> Events(AlignedRun[] parts, Axis x, LegendEntry onset, LegendEntry healing)
     {
-        FaultSpan[][] faults = [.. runs.Select(Measured)];
-        for (int i = 0; i < faults.Min(own => own.Length); i++)
+        for (int i = 0; i < parts.Min(part => part.Faults.Count); i++)
         {
-            double start = Quantiles.Median([.. faults.Select(own => own[i].Start - own[0].Start)]);
-            double back = Quantiles.Median([.. faults.Select(own => own[i].Back - own[0].Start)]);
+            double start = Quantiles.Median([.. parts.Select(part => part.Faults[i].Start - part.Zero)]);
+            double back = Quantiles.Median([.. parts.Select(part => part.Faults[i].Back - part.Zero)]);
             yield return new RuleMark(false, start, onset.Tone) { Dashed = false, Name = onset.Label };
-            if (runs.Zip(faults).All(run => LeaderKills.Of(run.First.Run).Any(kill => kill.Id == run.Second[i].Id)))
-            {
-                double right = start + (0.015 * (x.Max - x.Min));
-                yield return new TextMark(right, double.Lerp(y.Min, y.Max, 0.955), "primary", Tone.Ink, Anchor.Left) { Size = 10 };
-            }
-
             if (back < x.Max)
             {
                 yield return new RuleMark(false, back, healing.Tone) { Name = healing.Label };
@@ -95,12 +94,12 @@ internal static class FaultTimeline
     }
 
     private static Mark[] Curve(
-        Findings[] runs, Func<Findings, WindowSeries> series, Func<WindowSeries, double[]> micros, Axis x,
+        AlignedRun[] parts, Func<Findings, WindowSeries> series, Func<WindowSeries, double[]> micros, Axis x,
         LegendEntry key, double width)
     {
         IEnumerable<(int Window, double Value)> samples =
-            from run in runs
-            from sample in Align(run).Align(series(run), TimelineChart.Logs(micros(series(run))))
+            from part in parts
+            from sample in part.Align(series(part.Run), TimelineChart.Logs(micros(series(part.Run))))
             let seconds = sample.Window * AlignedRun.WindowSeconds
             where seconds >= x.Min && seconds <= x.Max
             select sample;

@@ -26,14 +26,15 @@ internal static class SweepCharts
         IEnumerable<string> bytes = model.Plan.HasSizes ? OverSizes.Select(metric => metric.Key) : SweepMetrics.Totals;
         Chart[] charts =
         [
-            .. WorkloadFigures.Of(model).SelectMany(figures => figures.Draw()),
             .. LoadFigure.Of(model) is { } curves ? [curves.Draw()] : Array.Empty<Chart>(),
             .. NodesDownFigure.Of(model) is { } figure ? [figure.Draw()] : Array.Empty<Chart>(),
-            Of(model, "sweep-cost", "Latency and cost", model.Metrics.Where(m => m.Metric.IsPrimary)
+            Of(model, "sweep-cost", "Latency and cost",
+                model.Metrics.Where(m => m.Metric is { IsPrimary: true, Round: RoundKind.Main })
                 .OrderBy(m => m.Metric.Name is "node-cpu" or "goodput")),
             Of(model, "sweep-bytes", model.Plan.HasSizes ? "Bytes per value byte" : "Bytes",
                 bytes.Select(model.Find).OfType<SweepMetric>()),
-            Of(model, "sweep-faults", "During faults", model.Metrics.Where(m => m.Metric.IsOfFaults)),
+            Of(model, "sweep-faults", "During faults",
+                model.Metrics.Where(m => m.Metric is { IsOfFaults: true, IsMixture: false })),
         ];
         return [.. charts.Where(chart => chart.Panels.Count > 0)];
     }

@@ -24,7 +24,6 @@ internal static class SweepDocument
             Word = spoiled?.Word ?? (plan.Axes.Count > 0 ? "MEASURED" : ""),
             Remarks =
             [
-                .. WorkloadFigures.Of(model).SelectMany(figures => figures.Stalls()),
                 .. SweepText.Crossovers(model, model.Metrics.Where(metric => metric.Metric.IsPrimary)),
                 .. model.Pairs.Where(pair => pair.Rules.HasBudget).Select(CompareText.Headline),
                 .. RequestText.Policies(
@@ -37,7 +36,8 @@ internal static class SweepDocument
                 {
                     In = Media.Brief,
                 },
-                .. SweepCharts.All(model).Select(chart => new ChartBlock(chart)),
+                .. WorkloadFigures.Of(model).SelectMany(figures => figures.Draw()).Concat(SweepCharts.All(model))
+                    .Select(chart => new ChartBlock(chart)),
                 new Section("Points of the curves", LoadFigure.Of(model) is { } curves ? [curves.PointTable()] : []),
                 new Section("Metrics", Metrics(model, [null, .. isFirst[true]]),
                     new Paragraphs([.. SweepText.Notes(model)], ParagraphStyle.Notes)),
@@ -45,9 +45,7 @@ internal static class SweepDocument
                 Section.Appendix("Where the predictions come from",
                     new Paragraphs(plan.HasSizes ? [.. SweepFormulas.Lines(model)] : [], ParagraphStyle.Bullets)),
                 Section.Appendix("Client retries and other extra work", Effort(model)),
-                Section.Appendix("Pairwise comparisons, with charts", new LinkList([.. model.Links.Select(link => (
-                    $"{plan.NameOf(link.Point.Cell, link.Point.Side)} against {link.Pair.BaselineLabel}",
-                    link.DirectoryPath + "/index.html"))])),
+                Section.Appendix("Pairwise comparisons, with charts", Links(model)),
                 Provenance.Runs(model.AllRuns.Select(run => (plan.NameOf(run.Cell, run.Side), run.Findings))),
                 Provenance.NotTested(model.Runs),
                 Provenance.HowToRead(
@@ -64,14 +62,23 @@ internal static class SweepDocument
         };
     }
 
+    public static LinkList Links(SweepModel model) => new(
+    [
+        .. from link in model.Links
+           let name = model.Plan.NameOf(link.Point.Cell, link.Point.Side)
+           select ($"{name} against {link.Pair.BaselineLabel}", link.DirectoryPath + "/index.html"),
+    ]);
+
     /// <summary>Returns one row per metric and run, in base units. Unusable runs have no values.</summary>
     public static IEnumerable<SweepCsvRow> Rows(SweepModel model) =>
         from metric in model.Metrics
         from point in model.Points
+        let usable = point.RunsOf(metric.Metric).ToHashSet(ReferenceEqualityComparer.Instance)
         from run in point.Runs
+        where usable.Contains(run) || !run.Counts
         let plan = model.Plan
         let manifest = run.Run.Manifest
-        let measured = run.IsMain ? Units.Finite(metric.Metric.Value(run.Findings)) : null
+        let measured = run.Counts ? Units.Finite(metric.Metric.Value(run.Findings)) : null
         let predicted = metric.Predicted(run.Findings)
         let outcome = point.Outcome(metric)
         select new SweepCsvRow(
@@ -82,7 +89,7 @@ internal static class SweepDocument
             plan.Axes.ElementAtOrDefault(0)?.Option, plan.ValueOf(run.Cell, 0),
             plan.Axes.ElementAtOrDefault(1)?.Option, plan.ValueOf(run.Cell, 1), run.Round + 1,
             run.Findings.Standing.Word, run.Run.Summary.IsDisturbed, Units.Finite(point.Median(metric)), outcome?.Ratio,
-            outcome?.RatioInterval?.Low, outcome?.RatioInterval?.High,
+            Units.Finite(outcome?.VerdictInterval?.Low), Units.Finite(outcome?.VerdictInterval?.High),
             outcome is null ? null : CompareText.Word(outcome.Verdict), PoolText.IsLimited(run.Run.Summary));
 
     /// <summary>

@@ -12,6 +12,9 @@ internal sealed record SweepMetric(Metric Metric, string Meaning = "", Func<Find
 
     public string Label => Metric.Label;
 
+    /// <summary>The key of the comparison's metric that measures the same in another unit, if there is one.</summary>
+    public string? SameAs { get; init; }
+
     /// <summary>True if this is a component of the preceding metric. The terminal table omits components.</summary>
     public bool IsPart => Label[0] == '-';
 
@@ -31,23 +34,29 @@ internal static class SweepMetrics
     /// <summary>The total size of the stores on all nodes.</summary>
     public static readonly SweepMetric StoredTotal = new(
         Renamed(Metrics.StoredTotal, "stored_total", "stored, total"),
-        "Total size of the stores on all nodes, per value byte.", Stored);
+        "Total size of the stores on all nodes, per value byte.", Stored) { SameAs = Metrics.StoredTotal };
 
     /// <summary>The size of the stores plus the in-memory log.</summary>
     public static readonly SweepMetric StoredAndLog = new(
         Metrics.Get("stored_and_log"),
-        "The stored total plus the memory allocated for the Raft log, including unused capacity.", Stored);
+        "The stored total plus the memory allocated for the Raft log, including unused capacity.", Stored)
+    {
+        SameAs = "stored_and_log_bytes",
+    };
 
     /// <summary>Managed heap above that of an empty node.</summary>
     public static readonly SweepMetric Heap = new(
         Metrics.Get("heap_over_empty"),
         "Managed memory of all nodes after a garbage collection, minus its size "
-            + "before loading, per value byte.", Stored);
+            + "before loading, per value byte.", Stored) { SameAs = "heap_over_empty_bytes" };
 
     /// <summary>Resident memory above that of an empty node.</summary>
     public static readonly SweepMetric Rss = new(
         Metrics.Get("rss_over_empty"),
-        "Growth of resident memory since before loading, per value byte. Includes compiled code and buffers.", Stored);
+        "Growth of resident memory since before loading, per value byte. Includes compiled code and buffers.", Stored)
+    {
+        SameAs = OverviewRow.DataMemory,
+    };
 
     public static readonly SweepMetric SentPerPut = Sent(
         Metrics.Get("sent_per_put"),
@@ -62,13 +71,18 @@ internal static class SweepMetrics
     public static readonly string[] Totals = [StoredTotal.Key, "sent_bytes_per_op"];
 
     /// <summary>Returns the metrics for which at least one run has a value.</summary>
-    public static IReadOnlyList<SweepMetric> For(IReadOnlyList<Findings> runs)
+    /// <param name="cells">The runs of each cell. Each cell's most frequent read and write are primary.</param>
+    public static IReadOnlyList<SweepMetric> For(IReadOnlyList<Findings[]> cells)
     {
+        Findings[] runs = [.. cells.SelectMany(cell => cell)];
+        IReadOnlyList<Metric> compared = Metrics.For(runs);
+        int leading = compared.ToList().FindLastIndex(metric => metric.IsPrimary) + 1;
+        IEnumerable<Metric> ofCells = cells.SelectMany(cell => Metrics.For(cell)).Where(metric => metric.IsPrimary);
         SweepMetric[] all =
         [
             new(Renamed(Metrics.StoredPayload, "stored_payload", "stored, payload"),
                 "Size of the values or coded elements only, per value byte.",
-                (f, v) => Bounds.Of(Prediction(f).StoredPayload(v) / v)),
+                (f, v) => Bounds.Of(Prediction(f).StoredPayload(v) / v)) { SameAs = Metrics.StoredPayload },
             StoredTotal, StoredAndLog, Heap, Rss,
             SentPerPut,
             Sent(Part("sent_per_put", "clients"), "The part sent by clients.", "put", s => s.ByClients),
@@ -78,8 +92,9 @@ internal static class SweepMetrics
             Sent(Part("sent_per_get", "clients"), "The part sent by clients.", "get", s => s.ByClients),
             Sent(Part("sent_per_get", "nodes"), "The part sent by nodes.", "get", s => s.ByNodes),
             new(Metrics.Get("sent_per_op"), "Bytes sent per operation during measurement, divided by the value size.",
-                Mixed),
-            .. Metrics.For(runs).Select(metric => new SweepMetric(metric)),
+                Mixed) { SameAs = "sent_bytes_per_op" },
+            .. compared.Take(leading).Concat(ofCells).Concat(compared).DistinctBy(metric => metric.Key)
+                .Select(metric => new SweepMetric(metric)),
         ];
         return [.. all.Where(m => runs.Any(r => m.Metric.Value(r) is not null))];
     }
@@ -92,7 +107,7 @@ internal static class SweepMetrics
 
     /// <summary>Returns a comparison's metric under the additional name that <c>sweep.csv</c> has for it.</summary>
     private static Metric Renamed(string catalogKey, string key, string label) =>
-        Metrics.Get(catalogKey) with { Key = key, Label = label, IsCounted = false };
+        Metrics.Get(catalogKey) with { Key = key, Label = label };
 
     private static Metric Part(string totalKey, string senders) =>
         Metrics.Get($"{totalKey}_{senders}") with { Label = $"- by {senders}" };

@@ -10,7 +10,23 @@ internal sealed record SweepPoint(
 {
     public IEnumerable<Findings> Counted => Runs.Where(run => run.IsMain).Select(run => run.Findings);
 
-    public double[] Values(SweepMetric metric) => [.. Counted.Select(metric.Metric.Value).OfType<double>()];
+    /// <summary>A comparison in which this point is a side, if it compares stores within one cell.</summary>
+    public ComparisonModel? InCell { get; init; }
+
+    /// <summary>Returns the usable runs that measure a metric: those of its kind of round and of kill.</summary>
+    public IEnumerable<SweepRun> RunsOf(Metric metric)
+    {
+        if (metric is { Round: RoundKind.Main, KillsLeader: null })
+        {
+            return Runs.Where(run => run.IsMain);
+        }
+
+        RunData[] own = [.. InCell?.PairsOf(metric).Select(pair => (Side == 0 ? pair.Baseline : pair.Candidate).Run) ?? []];
+        return Runs.Where(run => own.Contains(run.Run, ReferenceEqualityComparer.Instance));
+    }
+
+    public double[] Values(SweepMetric metric) =>
+        [.. RunsOf(metric.Metric).Select(run => metric.Metric.Value(run.Findings)).OfType<double>()];
 
     public double? Median(SweepMetric metric) =>
         Values(metric) is { Length: > 0 } values ? Quantiles.Median(values) : null;
@@ -36,10 +52,17 @@ internal sealed class SweepModel
     {
         Plan = plan;
         Runs = [.. runs.Where(run => run.IsMain).Select(run => run.Findings)];
-        Metrics = SweepMetrics.For(Runs);
+        IReadOnlyList<SweepMetric> common = SweepMetrics.For(
+            [.. runs.Where(run => run.IsMain).GroupBy(run => run.Cell, run => run.Findings, (_, cell) => cell.ToArray())]);
         ILookup<(int Cell, int Side), SweepRun> places = runs.ToLookup(run => (run.Cell, run.Side));
-        Points = [.. from cell in Cells from side in Sides select PointOf(cell, side)];
-        Pairs = [.. Points.Select(point => point.Pair).OfType<ComparisonModel>()];
+        SweepPoint[] points = [.. from cell in Cells from side in Sides select PointOf(cell, side)];
+        Pairs = [.. points.Select(point => point.Pair).OfType<ComparisonModel>()];
+        Points = plan.Sides.Count == 1 ? points : [.. points.Select(point => point with { InCell = InCell(point) })];
+        IEnumerable<Metric> ofPairs = plan.IsOverview ? Pairs.SelectMany(pair => pair.Metrics) : [];
+        Metrics = [.. common.UnionBy(ofPairs.Select(metric => new SweepMetric(metric)), metric => metric.Key)];
+
+        ComparisonModel? InCell(SweepPoint point) => point.Side > 0 ? point.Pair
+            : Array.Find(points, other => other.Cell == point.Cell && other.Pair is not null)?.Pair;
 
         SweepPoint PointOf(int cell, int side)
         {
@@ -51,12 +74,13 @@ internal sealed class SweepModel
                    where own.Counts && baseline.Counts
                    select (baseline.Run, own.Run),
             ];
+            ComparisonRules ofCell = plan.RulesOfCells.ElementAtOrDefault(cell) ?? rules;
             ComparisonModel? pair = rounds.Length == 0 ? null : new(
-                [.. rounds.Select(round => round.Baseline)], [.. rounds.Select(round => round.Own)], rules,
+                [.. rounds.Select(round => round.Baseline)], [.. rounds.Select(round => round.Own)],
+                ofCell with { IsOverview = plan.IsOverview },
                 !areChosen ? null : plan.Sides.Count > 1 ? (plan.Sides[0], plan.Sides[side])
                     : (plan.NameOf(first, 0), plan.NameOf(cell, 0)));
-            return new SweepPoint(cell, side, [.. places[(cell, side)]], pair, pair is null ? [] :
-                [.. pair.Outcomes, .. pair.Compare(Metrics.Where(m => m.Formula is not null).Select(m => m.Metric))]);
+            return new SweepPoint(cell, side, [.. places[(cell, side)]], pair, pair is null ? [] : Judge(pair, common));
         }
     }
 
@@ -107,6 +131,26 @@ internal sealed class SweepModel
         point.Pair is null ? null : point.Predicted(metric) / this[BaselineCell(point.Cell), 0].Predicted(metric);
 
     /// <summary>
+    /// Adds the sweep's own metrics to a comparison's outcomes. One that only has another unit keeps the interval and
+    /// the verdict that the comparison gave it.
+    /// </summary>
+    private static MetricOutcome[] Judge(ComparisonModel pair, IReadOnlyList<SweepMetric> metrics)
+    {
+        SweepMetric[] own = [.. metrics.Where(metric => metric.Formula is not null)];
+        return [.. pair.Outcomes, .. pair.Compare(own.Select(metric => metric.Metric)).Select(AsInComparison)];
+
+        MetricOutcome AsInComparison(MetricOutcome outcome)
+        {
+            string? key = own.First(metric => metric.Key == outcome.Metric.Key).SameAs;
+
+            // The ratios differ if the two sides hold different amounts of data.
+            return pair.Find(key ?? "") is { } same && same.Ratio / outcome.Ratio is > 0.99 and < 1.01
+                ? same with { Metric = outcome.Metric with { NoiseRatio = same.Metric.NoiseRatio } }
+                : outcome;
+        }
+    }
+
+    /// <summary>
     /// Returns the cell that holds the baseline. Multiple sides are compared within a cell. A single side is compared
     /// with itself at the first value of the axis.
     /// </summary>
@@ -114,7 +158,8 @@ internal sealed class SweepModel
 
     private string DirectoryOf(SweepPoint point)
     {
-        IEnumerable<string> stores = Plan.Sides.Count <= 2 ? []
+        // Scripts expect the names of the stores after a workload with kills, since 0.10.0 had three sides there.
+        IEnumerable<string> stores = Plan.Sides.Count <= 2 && !point.Pair!.HasKillRounds ? []
             : [point.Pair!.Baseline[0].Run.Manifest.Strategy, point.Pair.Candidate[0].Run.Manifest.Strategy];
         IEnumerable<string> values = Plan.Axes.Select((_, i) => Plan.ValueOf(point.Cell, i)!);
         return string.Join('-', values.Concat(stores).Select(FileWord));

@@ -1,4 +1,5 @@
 using Testbed.Judging;
+using Testbed.Results;
 
 namespace Testbed.Reports;
 
@@ -17,6 +18,14 @@ public sealed record SweepAxis(string Option, IReadOnlyList<string> Values)
 /// <param name="Axes">Up to two options to vary.</param>
 public sealed record SweepPlan(IReadOnlyList<string> Sides, IReadOnlyList<SweepAxis> Axes)
 {
+    /// <summary>The rules of each cell that ran in rounds, with their method and cautions.</summary>
+    public IReadOnlyList<ComparisonRules> RulesOfCells { get; init; } = [];
+
+    internal bool VariesOnlyWorkload => Axes is [{ Option: "workload" }];
+
+    /// <summary>True if the report is an <see cref="Overview"/>.</summary>
+    internal bool IsOverview => VariesOnlyWorkload && Sides.Count > 1;
+
     /// <summary>The number of values on the first axis.</summary>
     internal int Width => Axes.Count > 0 ? Axes[0].Values.Count : 1;
 
@@ -42,6 +51,10 @@ public sealed record SweepRun(int Cell, int Side, int Round, RunData Run, bool C
 {
     internal Findings Findings { get; } = new(Run);
 
-    /// <summary>True for a usable run of a main round. Other rounds appear only in pairwise comparisons.</summary>
+    /// <summary>True for a usable run of a main round.</summary>
     internal bool IsMain => Counts && Run.Manifest.Round == RoundKind.Main;
+
+    /// <summary>Returns true if the run's metrics may be compared.</summary>
+    public static bool IsUsable(Summary run) =>
+        run.ExitCode is VerdictTable.OkExitCode or VerdictTable.MissedExitCode && run.Verdict.Counts();
 }

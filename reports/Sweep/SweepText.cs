@@ -1,4 +1,7 @@
+using System.Globalization;
+using Testbed.Faults;
 using Testbed.Judging;
+using Testbed.Results;
 
 namespace Testbed.Reports;
 
@@ -42,6 +45,39 @@ internal static class SweepText
 
     public static string Conditions(IEnumerable<Findings> runs) =>
         string.Join(" · ", Settings(runs).Concat(SweepIncidents.Of(runs)));
+
+    /// <summary>Describes the stores, data, load, machine and faults of some runs in at most two lines.</summary>
+    public static string ShortConditions(IReadOnlyList<SweepRun> runs)
+    {
+        RunData[] usable = [.. runs.Where(run => run.Counts).Select(run => run.Run)];
+        Manifest[] main = [.. runs.Where(run => run.IsMain).Select(run => run.Run.Manifest)];
+        IEnumerable<string> codes = main.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
+            .Select(m => RunWords.Store(m)).Distinct();
+        IEnumerable<string> shared = main.Select(Parts).Aggregate((common, next) => common.Intersect(next));
+        IEnumerable<string> faults = usable.SelectMany(KillWave.Of).Select(wave => wave.Kills)
+            .Select(wave => wave.All(fault => fault.Kind == FaultKinds.Kill.Name)
+                ? $"kills of {Units.Count(wave.Count, "node")}" : "faults: " + List([.. wave.Select(f => f.Kind).Distinct()]));
+        int disturbed = usable.Count(run => run.Summary.IsDisturbed);
+        string[] noise = disturbed == 0 ? [] : [$"{disturbed} of {Units.Count(usable.Length, "run")} disturbed"];
+        return string.Join("; ", [.. shared.Where(part => part.Length > 0), .. codes, .. faults.Distinct().Take(1), .. noise]);
+
+        static IEnumerable<string> Parts(Manifest m) =>
+        [
+            m.Nodes == 0 ? "" : Units.Count(m.Nodes, "node"),
+            long.TryParse(m.WorkloadProperties.GetValueOrDefault("recordcount"), CultureInfo.InvariantCulture, out long count)
+                ? Units.Count(count, "record") : "",
+            BytePrediction.ValueBytes(m) is int bytes ? $"values of {Units.Size(bytes)}" : "",
+            .. RunWords.Conditions(m).Split(" · "),
+            m.Machine.GetValueOrDefault("cores") is { } cores ? cores + " CPUs" : "",
+        ];
+    }
+
+    /// <summary>Returns the name of a cell's workload, without the directory of its file if that is not needed.</summary>
+    public static string WorkloadName(SweepPlan plan, int cell)
+    {
+        string[] names = [.. plan.Axes[0].Values.Select(value => Path.GetFileName(value))];
+        return names.Distinct().Count() == names.Length ? names[cell] : plan.Axes[0].Values[cell];
+    }
 
     private static IEnumerable<string> Settings(IEnumerable<Findings> runs) => runs
         .Select(run => run.Run.Manifest)

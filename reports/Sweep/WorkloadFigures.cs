@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
@@ -13,13 +12,12 @@ internal sealed class WorkloadFigures
 {
     private const int MaxTicks = 4;
     private const int CostColumns = 3;
-    private const string Stored = "stored_payload";
 
     /// <summary>The distance between two symbols on a curve, in decades of the percentile axis.</summary>
     private const double SymbolDistance = 0.6;
 
     private static readonly string[] CostKeys =
-        ["write_stall_us", "read_stall_us", Metrics.TotalCpu, "sent_bytes_per_op", Stored, Metrics.Memory];
+        [Metrics.TotalCpu, "sent_bytes_per_op", Metrics.StoredTotal, Metrics.Memory];
 
     private readonly SweepModel model;
     private readonly int cell;
@@ -32,7 +30,7 @@ internal sealed class WorkloadFigures
         points = [.. model.Sides.Select(side => model[cell, side]).Where(point => point.Counted.Any())];
     }
 
-    private string Workload => "Workload " + model.Plan.ValueOf(cell, 0);
+    private string Workload => "Workload " + SweepText.WorkloadName(model.Plan, cell);
 
     private IEnumerable<Findings> Runs => points.SelectMany(point => point.Counted);
 
@@ -48,27 +46,36 @@ internal sealed class WorkloadFigures
     private bool HasRepeats => points.Any(point => point.Counted.Count() > 1);
 
     /// <summary>Returns the figures of each workload with usable runs. Empty unless only the workload varies.</summary>
-    public static IEnumerable<WorkloadFigures> Of(SweepModel model) => model.Plan.Axes is not [{ Option: "workload" }] ? []
+    public static IEnumerable<WorkloadFigures> Of(SweepModel model) => !model.Plan.VariesOnlyWorkload ? []
         : model.Cells.Select(cell => new WorkloadFigures(model, cell)).Where(figures => figures.points.Length > 0);
 
     public IEnumerable<Chart> Draw() =>
         new[] { Timeline(), Percentiles(), Costs() }.Where(chart => chart.Panels.Count > 0);
 
-    /// <summary>Returns a sentence with each side's stall of writes, or of reads if there are no writes.</summary>
-    public IEnumerable<string> Stalls() =>
-        from metric in CostKeys.Select(model.Find).OfType<SweepMetric>()
-            .Where(metric => metric.Metric.IsOfFaults && points.All(point => point.Values(metric).Length > 0)).Take(1)
-        let values = points.Select(point => $"{Units.Micros(model.ValueOf(point, metric))} with {NameOf(point)}")
-        select $"{Workload}: the {metric.Label} was {string.Join(", ", values)}.";
-
     private string NameOf(SweepPoint point) => model.Plan.Sides[point.Side];
 
     private Chart Timeline()
     {
-        Panel[] panels = FaultTimeline.Panels([.. points.Select(point => (NameOf(point), point.Counted.ToArray()))]);
-        string summary = HasRepeats ? $"Lines are the medians of {RunCount}, and bands span the lowest to the highest run." : "One run each.";
-        return Figure("timeline", "latency through the faults", panels, points.Length,
-            $"Latency from the intended start, in windows of 100 ms; the slowest includes timeouts. {summary}");
+        (string Name, Findings[] Runs)[] columns = [.. points.SelectMany(ByVictim)];
+        return Figure("timeline", "latency through the faults", FaultTimeline.Panels(columns), columns.Length,
+            "Windows of 100 ms, with timeouts. Lines are the medians of all runs, and bands span the lowest to the highest.");
+    }
+
+    /// <summary>Returns the runs with faults of a side. A store with a primary has a group for each victim.</summary>
+    private IEnumerable<(string Name, Findings[] Runs)> ByVictim(SweepPoint point)
+    {
+        Metric[] stalls = [.. point.InCell?.Stalls.Select(point.InCell.MetricOf) ?? []];
+        bool hasLeader = point.Counted.First().Run.Manifest.SystemFacts.HasLeader;
+        if (stalls.Length == 0 || !(hasLeader || point.InCell!.HasKillRounds))
+        {
+            return [(NameOf(point), [.. point.Counted])];
+        }
+
+        // The rounds that spare a primary keep their nodes down for longer, so they show more of a store without one.
+        return
+            from stall in hasLeader ? stalls : stalls.TakeLast(1)
+            let victim = hasLeader && stall.KillsLeader is bool isPrimary ? ", " + OverviewRow.Victim(isPrimary) : ""
+            select (NameOf(point) + victim, point.RunsOf(stall).Select(run => run.Findings).ToArray());
     }
 
     private Chart Percentiles()
@@ -93,9 +100,9 @@ internal sealed class WorkloadFigures
                 Height = 220, Marks = [.. marks[i].OrderBy(mark => mark is LineMark)], Legend = i == 0 ? legend : [],
             }),
         ];
-        string summary = HasRepeats ? $"Lines are the geometric means of {RunCount}, and bands span the lowest to the highest run." : "One run each.";
+        string summary = HasRepeats ? $"Lines are geometric means of {RunCount}, and bands their range." : "One run each.";
         return Figure("percentiles", "latency by percentile", panels, panels.Length,
-            $"Latency from the intended start, over the whole measurement. A curve ends where operations failed or are too few. {summary}");
+            $"{summary} A curve ends where operations failed or are too few.");
     }
 
     private Mark[] Curve(SweepPoint point, string operation)
@@ -146,55 +153,44 @@ internal sealed class WorkloadFigures
 
     private Chart Costs()
     {
+        IEnumerable<SweepMetric> stalls = model.Metrics.Where(metric => points[0].InCell is { } pair
+            ? pair.Stalls.Any(stall => stall.Metric.Key == metric.Key) : metric.Metric.StallNanos is not null);
         SweepMetric[] metrics =
         [
             .. CostKeys.Select(key => model.Find(key) ?? (key == Metrics.TotalCpu ? model.Find(Metrics.NodeCpu) : null))
-                .OfType<SweepMetric>().Where(metric => points.Any(point => point.Values(metric).Length > 0)),
+                .OfType<SweepMetric>().Concat(stalls).Where(metric => points.Any(point => point.Values(metric).Length > 0)),
         ];
-        bool hasIntervals = points.Any(point => point.Counted.Count() >= PairedComparison.MinPairs);
-        string summary = hasIntervals ? $"Geometric means of {RunCount}, with 95 % intervals."
-            : $"{RunCount} each; intervals need --repeat 3 or more.";
-        string scope = Runs.Any(run => run.Faults.Count > 0)
-            ? " Stalls are those at the faults; CPU time and traffic cover the whole measurement." : "";
-        scope += metrics.Any(metric => metric.Key == Stored) ? " Stored bytes exclude keys and metadata." : "";
-        return Figure("costs", "costs", [.. metrics.Select(Cost)], Math.Min(CostColumns, metrics.Length), summary + scope);
+        return Figure("costs", "costs", [.. metrics.Select(Cost)], Math.Min(CostColumns, metrics.Length),
+            "Each dot is one run, and each bar their geometric mean.");
     }
 
     private Panel Cost(SweepMetric metric)
     {
         double[][] samples = [.. points.Select(point => point.Values(metric))];
-        Interval?[] intervals = [.. samples.Select(GeometricMean.IntervalOf)];
-        IEnumerable<double> ends = intervals.SelectMany(each => new[] { each?.Low, each?.High }).OfType<double>();
-        Axis x = WithFewTicks(SweepCharts.ValueAxis(metric.Metric, samples.SelectMany(sample => sample).Concat(ends)));
-        string[] names = ChartNames.Shortened([.. points.Select(NameOf)], 26);
+        Axis x = WithFewTicks(SweepCharts.ValueAxis(metric.Metric, samples.SelectMany(sample => sample)));
         List<Mark> marks = [];
         foreach ((int i, SweepPoint point) in points.Index())
         {
-            LegendEntry key = SweepCharts.KeyOf(model.Plan, point.Side, names[i]);
-            double? mean = GeometricMean.Of(samples[i]);
-            string label = $"{names[i]}: {metric.Metric.Format(mean)}";
+            LegendEntry key = SweepCharts.KeyOf(model.Plan, point.Side, NameOf(point));
+            double? mean = model.ValueOf(point, metric);
+            string label = $"{key.Label}: {metric.Metric.Format(mean)}";
             marks.Add(new TextMark(double.Lerp(x.Min, x.Max, 0.02), 0.42 - i, label, Tone.Ink, Anchor.Left));
-            if (intervals[i] is { } interval)
+            double[] xs = [.. samples[i].Where(double.IsFinite).Select(value => SweepCharts.Place(x, value))];
+            marks.Add(new LineMark(xs, [.. xs.Select(_ => (double)-i)], key.Tone)
             {
-                double low = SweepCharts.Place(x, interval.Low);
-                double high = SweepCharts.Place(x, interval.High);
-                double[] withCaps = [0.1 - i, -0.1 - i, -i, -i, 0.1 - i, -0.1 - i];
-                marks.Add(new LineMark([low, low, low, high, high, high], withCaps, key.Tone));
-            }
-
+                Width = 0, DotRadius = 4, Symbol = key.Symbol, Opacity = 0.7,
+            });
             if (Units.Finite(mean) is double known)
             {
-                marks.Add(new LineMark([SweepCharts.Place(x, known)], [-i], key.Tone)
-                {
-                    Width = 0, DotRadius = 4.5, Symbol = key.Symbol,
-                });
+                double at = SweepCharts.Place(x, known);
+                marks.Add(new LineMark([at, at], [-0.2 - i, 0.2 - i], Tone.Ink) { Width = 2 });
             }
         }
 
+        string title = (points[0].InCell is { } pair ? OverviewRow.Of(metric.Metric, pair)?.Label : null) ?? metric.Label;
         return new Panel
         {
-            Title = metric.Key == Stored ? "Stored per byte of data" : ChartNames.Sentence(metric.Label),
-            X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
+            Title = ChartNames.Sentence(title), X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
             Height = 38 * points.Length, LeftPadding = 18, Marks = marks,
         };
     }
@@ -214,20 +210,11 @@ internal sealed class WorkloadFigures
         // Two values may give the same word, as two paths with a long common end do.
         string[] words = [.. model.Plan.Axes[0].Values.Select(SweepModel.FileWord)];
         bool isUnique = words.Count(word => word.Equals(words[cell], StringComparison.OrdinalIgnoreCase)) == 1;
-        SweepRun[] all = [.. model.AllRuns.Where(run => run.Cell == cell)];
-        string seconds = Units.Seconds(Quantiles.Median([.. Runs.Select(run => run.Run.Summary.MeasuredNs / 1e9)]));
-        Manifest[] manifests = [.. Runs.Select(run => run.Run.Manifest)];
-        IEnumerable<string> codes = manifests.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
-            .Select(m => RunWords.Store(m)).Distinct();
-        string?[] counts = [.. manifests.Select(m => m.WorkloadProperties.GetValueOrDefault("recordcount")).Distinct()];
-        string[] records = counts is [var text] && long.TryParse(text, CultureInfo.InvariantCulture, out long count)
-            ? [Units.Count(count, "record")] : [];
-        IEnumerable<string> shared = SweepText.Conditions(model.Plan, all).Split(" · ");
-        string conditions = string.Join("; ", codes.Concat(records).Concat(shared.Except([RunWords.Workload(manifests[0])])));
-        return new Chart($"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}", $"{Workload}: {title}", "", panels, columns)
+        string file = $"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}";
+        string conditions = SweepText.ShortConditions([.. model.AllRuns.Where(run => run.Cell == cell)]);
+        return new Chart(file, $"{Workload}: {title}", $"{Workload}; {conditions}.", panels, columns)
         {
-            IsForPrint = true, IsWide = true,
-            Note = $"{Workload}. {method} Conditions: {conditions}. Runs of {seconds}: {SweepText.Verdicts(all)}.",
+            IsForPrint = true, IsWide = true, Note = method,
         };
     }
 }

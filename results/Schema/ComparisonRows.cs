@@ -87,3 +87,10 @@ public sealed partial record SweepCsvRow(
     [CsvColumn("ratio_high")] double? RatioHigh,
     [CsvColumn("change")] string? Change,
     [CsvColumn("client_limited")] bool IsClientLimited);
+
+/// <summary>A row of <c>sweep-notes.csv</c>: a sentence about the rounds of one workload.</summary>
+[CsvRecord]
+public sealed partial record SweepNoteRow(
+    [CsvColumn("value_1")] string Value,
+    [CsvColumn("caution")] bool IsCaution,
+    [CsvColumn("text")] string Text);

@@ -1,5 +1,5 @@
 #!/usr/bin/env bash
-# Regenerates the data, chart and tables of docs/STUDY.md and the README, in about 45 minutes. It needs Linux, gcc or
+# Regenerates the data, chart and tables of docs/STUDY.md, in about 45 minutes. It needs Linux, gcc or
 # clang, a Docker engine, 8 GB of memory and an otherwise idle machine.
 #
 #   [HARNESS=PROGRAM TESTBED_NODE_PROGRAM=PROGRAM] [PART=local|sites] study.sh [MINUTES]
@@ -105,7 +105,7 @@ cell() {
 
 [ -d "$build" ] || keep_build
 
-# The CSV files do not hold these settings: docs/STUDY.md, the README and the labels of the tables repeat them.
+# The CSV files do not hold these settings: docs/STUDY.md and the labels of the tables repeat them.
 lease='raft-lease reads=lease'
 copies='ecc-copies code=5;1' # a comma would end the side
 kills=(--records 100000 --warmup 1s --duration 8s --kill 2 --kill-at 1s --restart-at 3s)
@@ -123,7 +123,7 @@ quota=("${peak[@]}" --records 1000 --cluster docker --node-cpus 0.1)
 short=(--records 250 --warmup 1s --duration 1500ms)
 limited=("${short[@]}" --rate max --fault 'slow-link:all@0s node-rate 12500KB')
 
-# The README's rows come first, so that an interruption loses the least. A fault hits the leader of the side "raft".
+# The main rows come first, so that an interruption loses the least. A fault hits the leader of the side "raft".
 part=local
 cell healthy-a 4 "raft,$lease,ecc" --records 100000 --warmup 1s --duration 3s
 cell kills-a 5 'raft kill-role=leader,raft-follower kill-role=follower,ecc' "${kills[@]}"

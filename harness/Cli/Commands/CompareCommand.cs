@@ -40,7 +40,7 @@ internal static class CompareCommand
                 ("--node-programs OLD,NEW", "Two builds of one store."),
                 ("--image-tags 16,17", "Two versions of one store's image."),
                 ("--vary rate=500,1000", "Repeats the comparison for each value."),
-                ("--workload a,b", "YCSB's a to f, or a file; a list makes figures."),
+                ("--workload a,b", "YCSB's a to f, or a file; a list makes a report."),
                 ("--kill N", "Also compares what killing N nodes does."),
                 ("--budget 10m", "Time limit for the comparison."),
                 ("--fail-on \"goodput<-5%\"", "Exits with code 1 on such a change."),

@@ -119,7 +119,7 @@ internal static class DryRun
         var count = FormattableString.Invariant($"{runs.Count * options.Repeat}, alternating; the seed increases by 1 after ")
             + (options.Strategies.Count > 2 ? "every second round" : "every second pair");
         var seconds = runs.Sum(PlanText.SecondsOf) * options.Repeat;
-        if (options.Rounds is not null)
+        if (options.Rounds.Count > 0)
         {
             count = "repeated in rounds until the result is conclusive or --budget is spent; each round has its own seed";
             seconds = Math.Max(seconds, options.BudgetNanos / 1e9);
@@ -127,7 +127,7 @@ internal static class DryRun
 
         var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));
         Write(context, [("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
-        if (options.Rounds is { } rounds && BudgetAdvice.BeforeStart(rounds, options.BudgetNanos) is { } advice)
+        if (options.Rounds.Count > 0 && BudgetAdvice.BeforeStart(options.Rounds, options.BudgetNanos) is { } advice)
         {
             Write(context, [("note", advice)]);
         }
@@ -145,8 +145,8 @@ internal static class DryRun
     }
 
     /// <summary>Returns the first run of each compared configuration, for every sweep cell or kind of round.</summary>
-    private static IEnumerable<RunRequest> FirstRuns(CompareOptions options) => options.Rounds is { } plan
-        ? plan.Kinds.SelectMany(kind => plan.Sides.Select(side => plan.Shape(side, kind, index: 0)))
+    private static IEnumerable<RunRequest> FirstRuns(CompareOptions options) => options.Rounds.Count > 0
+        ? from plan in options.Rounds from kind in plan.Kinds from side in plan.Sides select plan.Shape(side, kind, 0)
         : options.Cells.SelectMany(cell => cell);
 
     /// <summary>Checks whether the cluster could start, and reports a failure as a real run would.</summary>

@@ -15,19 +15,11 @@ internal static class BudgetAdvice
     /// <summary>An optimistic failover time, as a share of the longest that a store declares.</summary>
     private const double FailoverShare = 0.5;
 
-    public static string? BeforeStart(RoundPlan plan, long budgetNanos)
+    /// <param name="plans">The plan of each workload.</param>
+    public static string? BeforeStart(IReadOnlyList<RoundPlan> plans, long budgetNanos)
     {
-        var trial = plan.WhyWhole is null ? Seconds(RoundKind.Trial) : 0;
-        if (plan.Kills is not { } kills)
-        {
-            return Of(budgetNanos, trial, Seconds(RoundKind.Main));
-        }
-
-        var declared = kills.HitsLeader ? plan.DeclaredFailoverNanos / 1e9 : 0;
-        var failovers = ComparedKills.MinWaves * FailoverShare * declared;
-        return Of(budgetNanos, trial + Seconds(RoundKind.Main), Seconds(RoundKind.Kill) + failovers);
-
-        double Seconds(RoundKind kind) => plan.FirstLoadsOf(kind).Sum(SecondsOf);
+        var times = plans.Select(Estimate).ToList();
+        return Of(budgetNanos, times.Sum(time => time.Start), times.Sum(time => time.Round));
     }
 
     /// <param name="startSeconds">The time at which the first of the deciding rounds begins.</param>
@@ -42,6 +34,21 @@ internal static class BudgetAdvice
         return $"--budget {DurationText.Format(budgetNanos)} is probably too short: a verdict needs "
             + Invariant($"{PairedComparison.MinPairs} pairs of runs, at about {roundSeconds:F0} s each; ")
             + Invariant($"use --budget {minutes}m or more");
+    }
+
+    private static (double Start, double Round) Estimate(RoundPlan plan)
+    {
+        var trial = plan.WhyWhole is null ? Seconds(RoundKind.Trial) : 0;
+        if (plan.Kills is not { } kills)
+        {
+            return (trial, Seconds(RoundKind.Main));
+        }
+
+        var declared = kills.HitsLeader ? plan.DeclaredFailoverNanos / 1e9 : 0;
+        var failovers = ComparedKills.MinWaves * FailoverShare * declared;
+        return (trial + Seconds(RoundKind.Main), Seconds(RoundKind.Kill) + failovers);
+
+        double Seconds(RoundKind kind) => plan.FirstLoadsOf(kind).Sum(SecondsOf);
     }
 
     /// <summary>An operation count can end a run long before its duration.</summary>

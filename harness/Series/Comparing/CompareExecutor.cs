@@ -2,7 +2,6 @@ using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Results;
@@ -42,10 +41,10 @@ internal static class CompareExecutor
         await series.Host.PullImagesAsync(options.Cells.SelectMany(cell => cell));
         await using var records = new SeriesRecords([.. options.Cells.SelectMany(cell => cell)], series);
         options = options.WithEachRun(records.Supply);
-        if (options.Rounds is { } rounds)
+        if (options.Rounds.Count > 0)
         {
             await records.LoadAsync();
-            return await CompareInRoundsAsync(options, rounds, rules, series, records);
+            return await CompareInRoundsAsync(options, rules, series, records);
         }
 
         if (options.Run.Spec.Get(CompareFlags.Vary).Any(variation => variation.Option.Flag == Flags.Clients)
@@ -66,7 +65,7 @@ internal static class CompareExecutor
             view.Note("interrupted; run the same command to resume");
         }
 
-        worst = Report(options, runs, rules, series, worst);
+        worst = Report(options, plan, runs, rules, series, worst);
         if (!goesOn)
         {
             progress.Finish();
@@ -75,83 +74,49 @@ internal static class CompareExecutor
         return worst;
     }
 
-    /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
+    /// <summary>Runs the rounds of each cell in turn, and gives each an equal share of the budget.</summary>
     private static async Task<int> CompareInRoundsAsync(
-        CompareOptions options, RoundPlan plan, ComparisonRules rules, RunSeries series, SeriesRecords records)
+        CompareOptions options, ComparisonRules rules, RunSeries series, SeriesRecords records)
     {
         // An undecided --fail-on rule adds rounds, so the sample size then depends on the data.
         rules = rules with { IsJudgedOnce = rules.FailOn.Count == 0 };
         series.StartBudget(options.BudgetNanos);
-        Warn(BudgetAdvice.BeforeStart(plan, options.BudgetNanos));
-        var rounds = new RoundSeries(
-            plan, (side, round) => options.RunOf(0, side, plan.Sides[side].Seed + (ulong)round), series);
-        var last = await rounds.MakeTrialAsync();
-        var worst = last.Select(run => run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
-        List<SweepRun> runs = [];
-        var soaks = new CompareSoaks(options.Plan!, rounds);
-        var hasCheckRule = rules.FailOn.Any(rule => GateChecks.Names.Contains(rule.Metric));
-        if (hasCheckRule || rounds.IsSliced)
+        if (BudgetAdvice.BeforeStart(options.Rounds, options.BudgetNanos) is { } advice)
         {
-            rounds.RequestSoak(isRequired: hasCheckRule);
+            series.View.Note(advice);
         }
 
-        Decision? Next() => series.Cancel.IsCancellationRequested ? null
-            : rounds.Decide(rules, ComparisonSamples.From(options.Plan!, runs, rules));
-        for (var round = 0; last.All(run => Counts(run.Summary)) && Next() is { Next: { } kind } next; round++)
+        List<CellRounds> cells = [];
+        while (cells.Count < options.Cells.Count && !series.Cancel.IsCancellationRequested
+            && cells.TrueForAll(cell => cell.InvalidRun is null))
         {
-            var begun = series.Elapsed.TotalSeconds;
-            last = await rounds.MakeAsync(kind, next.IsRequired);
-            worst = last.Select(run => run.Summary.ExitCode).Aggregate(worst, ExitCodes.Worse);
-            if (last.Count == 0 || !last.All(run => Counts(run.Summary)))
-            {
-                break;
-            }
-
-            runs.AddRange(last.Select((run, side) => new SweepRun(0, side, round, run.Run, Counts: true)));
-            if (kind == RoundKind.Soak)
-            {
-                soaks.Judge(runs);
-            }
-            else if (kind == RoundKind.Kill && rounds.CountOf(kind) == 1)
-            {
-                Warn(BudgetAdvice.Of(options.BudgetNanos, begun, series.Elapsed.TotalSeconds - begun));
-            }
+            cells.Add(new CellRounds(options, cells.Count, rules, series));
+            await cells[^1].MakeAsync();
         }
 
         await records.CleanUpAsync();
-        if (last.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid) is { } wrong)
+        var worst = cells.Select(cell => cell.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
+        if (cells.LastOrDefault()?.InvalidRun is { } wrong)
         {
             // Report only the violation: performance is irrelevant if the store returns wrong results.
             series.View.Done(wrong.Text, wrong.DirectoryPath, wrong.Line);
             return worst;
         }
 
-        var cutShort = last.Select(run => run.Summary).Where(run => !Counts(run)).Take(1)
-            .Select(run => $"caution: the rounds ended early, since {run.RunId} is {RunSeries.Describe(run)}");
         worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
-        rules = rules with { Method = rounds.Method, Cautions = [.. cutShort, .. soaks.Cautions] };
-        return Report(options, runs, rules, series, worst);
-
-        void Warn(string? advice)
-        {
-            if (advice is not null)
-            {
-                series.View.Note(advice);
-            }
-        }
+        var plan = options.Plan! with { RulesOfCells = [.. cells.Select(cell => cell.Rules)] };
+        return Report(options, plan, [.. cells.SelectMany(cell => cell.Runs)], rules, series, worst);
     }
-
-    private static bool Counts(Summary run) => run.ExitCode is ExitCodes.Ok or ExitCodes.Missed && run.Verdict.Counts();
 
     /// <summary>
     /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
     /// </summary>
     private static int Report(
-        CompareOptions options, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
+        CompareOptions options, SweepPlan plan, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
     {
         var view = series.View;
         view.Phase("report");
-        if (SweepReport.Write(options.Plan!, runs, series.DirectoryPath, rules, view.Painter) is { } result)
+        if (SweepReport.Write(plan, runs, series.DirectoryPath, rules, view.Painter) is { } result)
         {
             return Say(options, view, series.DirectoryPath, worst, result);
         }
@@ -247,7 +212,7 @@ internal static class CompareExecutor
                 }
             }
 
-            var counts = Counts(data.Summary);
+            var counts = SweepRun.IsUsable(data.Summary);
             runs.Add(new SweepRun(cell, side, round, data, counts));
             if (!counts)
             {

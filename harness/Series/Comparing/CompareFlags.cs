@@ -63,7 +63,7 @@ internal static class CompareFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(), "Time limit for the rounds, even if the result is inconclusive.")
-    { Default = 180_000_000_000 };
+    { Default = 180_000_000_000, DefaultText = "3m; 4m30s for each workload of a list" };
 
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,
@@ -89,8 +89,8 @@ internal static class CompareFlags
     /// <summary>The option of a run, with the help that describes a list.</summary>
     public static readonly Flag<string> Workloads = Flags.Workload with
     {
-        Help = "Workload, as for run. A list such as a,b is shorthand for --vary, by default with "
-            + WorkloadList.Defaults + "; --kill then hits each role.",
+        Help = "Workload, as for run. A list such as a,b compares the stores on each, with their peak throughput, "
+            + "and writes one report.",
     };
 
     public static Flag[] All => [Systems, Sides, Vary, Programs, ImageTags, Repeat, Budget, Soak, FailOn, Force];

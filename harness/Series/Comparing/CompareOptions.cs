@@ -48,21 +48,13 @@ internal sealed record CompareOptions
 
     public int Repeat => Run.Spec.Get(CompareFlags.Repeat);
 
-    public long BudgetNanos => Run.Spec.Get(CompareFlags.Budget);
+    public long BudgetNanos => Run.Spec.Find(CompareFlags.Budget)
+        ?? (Cells.Count > 1 ? Cells.Count * WorkloadList.BudgetNanos : CompareFlags.Budget.Default);
 
     /// <summary>
-    /// The plan for running rounds until the result is conclusive. Null if the number of runs is fixed.
+    /// The plan of each cell for running rounds until its result is conclusive. Empty if the number of runs is fixed.
     /// </summary>
-    public RoundPlan? Rounds => Plan is not { Axes: [] } || Run.Spec.Has(CompareFlags.Repeat) ? null
-        : new RoundPlan(Cells[0], Plan.Sides)
-        {
-            HasFailRules = FailOn.Count > 0,
-            Soak = SoakNanos == 0 ? null
-                : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
-
-            // Non-native nodes get a longer warm-up, so that JIT compilation is not measured.
-            WarmupNanos = Cells[0].All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
-        };
+    public IReadOnlyList<RoundPlan> Rounds => IsInRounds ? [.. Cells.Select(RoundsOf)] : [];
 
     public bool Force => Run.Spec.Get(CompareFlags.Force);
 
@@ -73,6 +65,8 @@ internal sealed record CompareOptions
     public bool CanGoOn => !Cells.SelectMany(cell => cell).Any(run =>
         run.Place.Kind == ClusterKind.Kubernetes
         || (run.Place.Kind == ClusterKind.Docker && (run.Place.NodeImage ?? run.System.Launcher.Image) is not null));
+
+    private bool IsInRounds { get; init; }
 
     private long SoakNanos
     {
@@ -112,10 +106,14 @@ internal sealed record CompareOptions
     /// <summary>Creates the options for comparing new runs. Validates all runs before the first one starts.</summary>
     public static CompareOptions Of(RunSpec spec, RunContext context)
     {
-        var isReport = WorkloadList.IsIn(spec, context.DirectoryPath);
-        spec = isReport ? WorkloadList.Expand(spec, context.DirectoryPath) : spec;
-        var (programs, sides, variations) = (spec.Get(CompareFlags.Programs), SidesOf(spec), VariationsOf(spec));
-        Check(spec, sides, variations);
+        var programs = spec.Get(CompareFlags.Programs);
+        var sides = SidesOf(spec);
+        var isList = WorkloadList.IsIn(spec, context.DirectoryPath);
+        var isInRounds = sides.Count > 1 && !spec.Has(CompareFlags.Repeat) && VariationsOf(spec).Count == 0;
+        spec = isList ? WorkloadList.Expand(spec, context.DirectoryPath, isInRounds) : spec;
+        context = context with { IgnoresFileLength = isList || isInRounds };
+        var variations = VariationsOf(spec);
+        Check(spec, sides, variations, isInRounds);
         spec = spec.Get(CompareFlags.Sizes) is [var size] ? spec.With(Flags.ValueSize, size, null)
             : spec.Without(Flags.ValueSize);
 
@@ -123,15 +121,6 @@ internal sealed record CompareOptions
         var cells = variations.Aggregate<Variation, Variant[][]>([[]], (before, variation) =>
             [.. from value in variation.Values from cell in before select (Variant[])[.. cell, value]]);
         SystemDescription SystemOf(Variant[] cell, Variant side) => StoreOf(spec, cell, side, context);
-        List<Variant> every = [.. sides, .. cells.SelectMany(cell => cell)];
-        var splitsRoles = isReport && WorkloadList.LeavesRolesOpen(spec, variations, every)
-            && !every.Exists(variant => IsAttached(variant.Over(spec)));
-        if (splitsRoles)
-        {
-            var kills = spec.Get(Flags.Kill);
-            sides = [.. sides.SelectMany(side => WorkloadList.ByRole(side, SystemOf(cells[0], side), kills))];
-        }
-
         List<SystemDescription> systems = [.. from cell in cells from side in sides select SystemOf(cell, side)];
         ThrowIf(spec.Has(Flags.NodeProgram) && systems.All(system => system.BuiltIn is null)
             && systems.DistinctBy(system => system.Launcher.Program).Count() > 1,
@@ -156,8 +145,7 @@ internal sealed record CompareOptions
                 var run = RunResolver.Resolve(
                     own.Has(Flags.Seed) && seed is not null ? own.With(Flags.Seed, seed) : own,
                     context with { Seed = seed ?? context.Seed });
-                run = splitsRoles ? WorkloadList.WithOneFailover(run) : run;
-                return isReport ? run.WithoutReport() : run;
+                return isList ? run.WithoutReport() : run;
             }
             catch (UsageException e) when (spec.Has(CompareFlags.Vary) || spec.Has(CompareFlags.Sides))
             {
@@ -177,6 +165,7 @@ internal sealed record CompareOptions
         return new CompareOptions
         {
             Cells = runs, Run = runs[0][0], Plan = plan, RunOf = (cell, side, seed) => RunOf(cell, side, seed),
+            IsInRounds = isInRounds,
         };
     }
 
@@ -188,6 +177,17 @@ internal sealed record CompareOptions
     /// Lists everything that affects the results: options, file contents, environment, machine and binaries.
     /// </summary>
     public string Identity() => string.Join('\n', Cells.SelectMany(cell => cell.SelectMany(IdentityOf).Append("")));
+
+    private RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides)
+    {
+        HasFailRules = FailOn.Count > 0,
+        IsOverview = Cells.Count > 1,
+        Soak = SoakNanos == 0 ? null
+            : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
+
+        // Non-native nodes get a longer warm-up, so that JIT compilation is not measured.
+        WarmupNanos = cell.All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
+    };
 
     private static IEnumerable<string> IdentityOf(RunRequest run) =>
     [
@@ -253,7 +253,7 @@ internal sealed record CompareOptions
         ]
         : [.. spec.Get(CompareFlags.Vary)];
 
-    private static void Check(RunSpec spec, List<Variant> sides, List<Variation> variations)
+    private static void Check(RunSpec spec, List<Variant> sides, List<Variation> variations, bool isInRounds)
     {
         var hasPrograms = spec.Has(CompareFlags.Programs);
         ThrowIf(sides.Count < 2 && variations.Count == 0, spec.Has(CompareFlags.Sides)
@@ -269,7 +269,7 @@ internal sealed record CompareOptions
             CompareFlags.FailOn);
         foreach (var ofRounds in new[] { CompareFlags.Budget, CompareFlags.Soak })
         {
-            ThrowIf(spec.IsMeant(ofRounds) && (spec.Has(CompareFlags.Repeat) || variations.Count > 0),
+            ThrowIf(spec.IsMeant(ofRounds) && !isInRounds,
                 $"--repeat and sweeps make a fixed number of runs; leave out {ofRounds.Name}", ofRounds);
         }
 

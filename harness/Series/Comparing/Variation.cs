@@ -70,9 +70,6 @@ internal sealed partial record Variant(
     /// <summary>The value that leaves an option unset.</summary>
     private const string None = "none";
 
-    /// <summary>The end of the label if this side is one of several that were made from one store.</summary>
-    public string Suffix { get; init; } = "";
-
     public static Variant Read(VariedOption first, string text, string directory)
     {
         string[][] further = [.. NextOption().Split(text.Trim()).Skip(1).Select(word => word.Split('=', 2))];
@@ -130,9 +127,9 @@ internal sealed partial record Variant(
     /// <summary>
     /// Returns the explicit name if there is one, or else the given text followed by the extra options.
     /// </summary>
-    public string Label(string first) => (Name ?? string.Join(' ', Settings.Skip(1)
+    public string Label(string first) => Name ?? string.Join(' ', Settings.Skip(1)
         .Select(each => each.Option.Flag == Flags.Code ? $"({each.Text})" : $"{each.Option.Name}={each.Text}")
-        .Prepend(first))) + Suffix;
+        .Prepend(first));
 
     private static string WithoutPassword(string text) =>
         Passwords.Hide(text).Replace(Passwords.Hidden, "***", StringComparison.Ordinal);

@@ -116,7 +116,8 @@ internal sealed record GateOptions
             AllowedCosts = allowed,
             Soak = soak.Nanos > 0 ? soak : null,
             Force = spec.Get(GateFlags.Force),
-            Run = RunResolver.Resolve(spec.Over(defaults.AsDefaults()), context with { QuietNanos = QuietNanos }),
+            Run = RunResolver.Resolve(
+                spec.Over(defaults.AsDefaults()), context with { QuietNanos = QuietNanos, IgnoresFileLength = true }),
             TestCandidate =
             [
                 .. spec.Get(GateFlags.Slow) is > 0 and var percent ? [$"--test-slow={percent}"] : (string[])[],

@@ -36,6 +36,9 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
         Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
     };
 
+    /// <summary>True if every second round spares the leader, because both stalls matter alike.</summary>
+    public bool AlternatesRoles { get; init; }
+
     public bool HitsLeader => KillRole != "replica" && HasLeader;
 
     private bool HitsBothRoles => HitsLeader && KillRole == "any";
@@ -77,7 +80,8 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
     private static long WaitNanos(SystemDescription system, FaultSettings faults) =>
         faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);
 
-    private bool SparesLeader(int index) => HitsBothRoles && FollowerRounds.Contains(index);
+    private bool SparesLeader(int index) =>
+        HitsBothRoles && (AlternatesRoles ? index > 0 && index % 2 == 0 : FollowerRounds.Contains(index));
 
     private int WavesOf(int index)
     {

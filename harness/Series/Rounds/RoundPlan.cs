@@ -24,10 +24,18 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
 
+    /// <summary>With the usual 64 clients, the built-in stores reach only half to two thirds of their peak.</summary>
+    private const int PeakClients = 256;
+
     /// <summary>
     /// True for a gate, which adds saturation rounds and kills only followers in its regular kill rounds.
     /// </summary>
     public bool IsGate { get; init; }
+
+    /// <summary>
+    /// True for a workload of a list. Its report also needs the peak throughput, and both kinds of kill early.
+    /// </summary>
+    public bool IsOverview { get; init; }
 
     /// <summary>Whether separate rounds kill the leader, provided that there is one and kills are enabled.</summary>
     public bool HasLeaderRounds { get; init; }
@@ -61,7 +69,10 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
 
     /// <summary>The kill rounds of a comparison. Null for a gate, and if there are none.</summary>
     public ComparedKills? Kills => !HasKillRounds || IsGate ? null : new ComparedKills(
-        Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos);
+        Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos)
+    {
+        AlternatesRoles = IsOverview,
+    };
 
     /// <summary>The sum of the longest failovers that the stores of all sides declare.</summary>
     public long DeclaredFailoverNanos => Sides.Sum(side => side.System.MaxFailoverNanos ?? 0);
@@ -94,7 +105,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     {
         get
         {
-            yield return new RoundShare(RoundKind.Main, Weight: 3) { Required = 1 };
+            yield return new RoundShare(RoundKind.Main, Weight: IsOverview ? 4 : 3) { Required = 1 };
             if (HasKillRounds)
             {
                 yield return Kills?.Share ?? new RoundShare(RoundKind.Kill, Weight: 2);
@@ -109,6 +120,13 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
             if (IsGate && Sides[0] is { Load.Shape.IsPaced: true, Load.OperationCount: null })
             {
                 yield return new RoundShare(RoundKind.Saturation, Weight: 2);
+            }
+
+            // A running store belongs to the user, who has not asked for that much load.
+            if (IsOverview && Sides.All(side =>
+                side is { Load: { Shape.IsPaced: true, OperationCount: null }, Place.Kind: not ClusterKind.Attach }))
+            {
+                yield return new RoundShare(RoundKind.Saturation, Weight: 2) { Planned = SeriesJudge.MinGateRounds };
             }
 
             if (Connections > 1 && Sides[0].Load.OperationCount is null)
@@ -194,6 +212,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
             RoundKind.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
             RoundKind.LeaderKill => KillWaves.Single(kills, FailoverNanos, CatchUpNanos)
                 .AddTo(healthy, kills, hasLeader, killsLeader: true),
+            RoundKind.Saturation when !IsGate && !run.Load.AreClientsChosen =>
+                Saturated(healthy, wantedNanos).With(Flags.Clients, PeakClients),
             RoundKind.Saturation => Saturated(healthy, wantedNanos),
             RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
             _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),

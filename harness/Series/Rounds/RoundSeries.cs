@@ -32,6 +32,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     /// <summary>Called with the runs of each discarded attempt, baseline first.</summary>
     public Action<IReadOnlyList<FinishedRun>>? BeforeRetry { get; init; }
 
+    /// <summary>The beginning of each round's progress line.</summary>
+    public string Prefix { get; init; } = "";
+
+    /// <summary>The part of the budget that is kept for later series.</summary>
+    public double ReservedSeconds { get; init; }
+
     public bool IsSliced => _plan.WhyWhole is null;
 
     public int Soaks => CountOf(RoundKind.Soak);
@@ -41,7 +47,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
     public Decision Decide(ComparisonRules rules, IReadOnlyList<PairedSamples> candidates) =>
-        SeriesJudge.Decide(new SeriesState(rules, [.. _shares.Values], candidates, series.SecondsLeft));
+        SeriesJudge.Decide(new(rules, [.. _shares.Values], candidates, series.SecondsLeft - ReservedSeconds));
 
     /// <summary>Asks for one more soak round, if they are enabled.</summary>
     /// <param name="isRequired">True to run it even if the budget is spent.</param>
@@ -230,7 +236,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         var sides = _plan.Sides.Count;
         var order = Enumerable.Range(CountOf(kind) * sides, sides)
             .Select(run => Turns.SideOf(run, sides)).ToList();
-        var step = new SeriesStep(label, _ => MakeRunsAsync(kind, order.ConvertAll(side => RunOf(side, kind))))
+        var step = new SeriesStep(Prefix + label, _ => MakeRunsAsync(kind, order.ConvertAll(i => RunOf(i, kind))))
         {
             MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
             ToleratesDisturbance = runs => kind switch

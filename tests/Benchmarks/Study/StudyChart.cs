@@ -8,19 +8,11 @@ internal static class StudyChart
     /// <summary>The distance between the marks of a line's cases, in rows.</summary>
     private const double CaseStep = 0.17;
 
-    /// <summary>Returns the chart of all lines, and the short one of the README.</summary>
-    public static Chart[] Of(IReadOnlyList<RatioRow> ratios)
-    {
-        var tables = StudyLines.ByTable.Where(table => table.Key != StudyLines.Summary);
-        return
-        [
-            Of(ratios, "ratios", [.. tables.SelectMany(table => table.Value)], [3, 10, 30, 100]),
-            Of(ratios, StudyLines.Summary, StudyLines.ByTable[StudyLines.Summary], [2, 3, 4]),
-        ];
-    }
+    private static readonly int[] Factors = [3, 10, 30, 100];
 
-    private static Chart Of(IReadOnlyList<RatioRow> ratios, string name, StudyLine[] lines, int[] factors)
+    public static Chart Of(IReadOnlyList<RatioRow> ratios)
     {
+        StudyLine[] lines = [.. StudyLines.ByTable.SelectMany(table => table.Value)];
         var cases = Array.ConvertAll(
             lines, line => line.Find(ratios).OrderBy(each => each.Row.AdvantageOfEcc).ToList());
         var whiskers = cases.SelectMany((found, row) => found.Select((each, i) =>
@@ -33,8 +25,8 @@ internal static class StudyChart
         ];
         Tick[] ticks =
         [
-            .. factors.Select(factor => new Tick(-Math.Log10(factor), $"{factor}x")), new(0, "equal"),
-            .. factors.Select(factor => new Tick(Math.Log10(factor), $"{factor}x")),
+            .. Factors.Select(factor => new Tick(-Math.Log10(factor), $"{factor}x")), new(0, "equal"),
+            .. Factors.Select(factor => new Tick(Math.Log10(factor), $"{factor}x")),
         ];
         Panel panel = new()
         {
@@ -44,7 +36,7 @@ internal static class StudyChart
             Height = 27 * lines.Length,
             LeftPadding = 30 + (6 * lines.Max(line => line.Label.Length)),
             Marks = [new RuleMark(false, 0, Tone.Ink) { Dashed = false }, .. whiskers],
-            Side = cases.Any(found => found.Count > 1) ? sides : [],
+            Side = sides,
             Legend =
             [
                 new("Raft is better", ComparisonCharts.BaselineTone, LegendShape.Dot),
@@ -52,7 +44,7 @@ internal static class StudyChart
                 new("ECC is better", ComparisonCharts.CandidateTone, LegendShape.Dot),
             ],
         };
-        return new Chart(name, "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
+        return new Chart("ratios", "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
     }
 
     private static WhiskerMark Whisker(RatioRow row, double y)

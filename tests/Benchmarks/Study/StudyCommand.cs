@@ -26,7 +26,7 @@ internal static class StudyCommand
 
         var ratios = CsvRows.Read<RatioRow>(Path.Combine(DataDirectory, "ratios.csv"));
         EditPages(new StudyTables(ratios).Update);
-        ChartPainter.Write(new PngRenderer(), StudyChart.Of(ratios), DataDirectory);
+        ChartPainter.Write(new PngRenderer(), [StudyChart.Of(ratios)], DataDirectory);
         output.WriteLine("See: git diff docs. StudyTests names the sentences that the data do not support.");
     }
 

@@ -6,9 +6,6 @@ namespace Testbed.Benchmarks.Study;
 /// <summary>The lines of the study's tables, and the placements that each covers.</summary>
 internal static class StudyLines
 {
-    /// <summary>The table in the README, which repeats single cases of the others.</summary>
-    public const string Summary = "summary";
-
     private const string Copies = "ecc-copies/raft";
     private const string Lease = "ecc/raft-lease";
     private const string Follower = "ecc/raft-follower";
@@ -17,8 +14,6 @@ internal static class StudyLines
     private const string FarLease = "ecc/raft-far-lease";
 
     private static readonly StudyCase[] Healthy = [new("healthy-a", Label: "index reads"), new("healthy-a", Lease, "leases")];
-    private static readonly StudyLine Memory = new("memory", Metrics.Memory, "healthy-a");
-    private static readonly StudyLine Update = new("median update", UpdateP50, "healthy-a");
 
     private static readonly StudyCase[] Losses =
     [
@@ -33,24 +28,15 @@ internal static class StudyLines
 
     public static OrderedDictionary<string, StudyLine[]> ByTable { get; } = new()
     {
-        [Summary] =
-        [
-            Memory,
-            Update,
-            new("wait when Raft's leader is killed", StallAtKill, "kills-a"),
-            new("wait when a follower is killed", StallAtKill, new StudyCase("kills-a", Follower)),
-            new("throughput on two shared CPUs, workload b", Metrics.Goodput, "peak-b"),
-            new("throughput at 100 Mbit/s per node", Metrics.Goodput, "bandwidth-a-1KiB"),
-        ],
         ["healthy"] =
         [
-            Memory,
+            new("memory", Metrics.Memory, "healthy-a"),
             new("stored bytes per byte of data", Metrics.StoredTotal, "healthy-a"),
             new("CPU of the nodes", Metrics.NodeCpu, Healthy),
             new("CPU of the busiest node", Metrics.BusiestNodeCpu, Healthy),
             new("CPU of the client", Metrics.GeneratorCpu, Healthy),
             new("median read", ReadP50, Healthy),
-            Update,
+            new("median update", UpdateP50, "healthy-a"),
             new("p99 of updates", UpdateP99, "healthy-a"),
         ],
         ["kills"] =

@@ -12,7 +12,7 @@ internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios)
     public const string NotMeasured = "not measured";
 
     /// <summary>The pages with tables, from the repository's root.</summary>
-    public static IReadOnlyList<string> Pages { get; } = ["docs/STUDY.md", "README.md"];
+    public static IReadOnlyList<string> Pages { get; } = ["docs/STUDY.md"];
 
     /// <summary>Returns the page with the tables that the data give.</summary>
     public string Update(string page) => MarkedTable().Replace(page, found =>
@@ -23,28 +23,10 @@ internal sealed partial class StudyTables(IReadOnlyList<RatioRow> ratios)
             throw new InvalidOperationException($"the study has no table '{name}'");
         }
 
-        string[] rows = name == StudyLines.Summary
-            ? ["| | ECC | Raft |", "|---|--:|--:|", .. lines.Select(SummaryRowOf)]
-            : ["| | ECC | Raft | ratio (95 % interval) | pairs |", "|---|--:|--:|--:|--:|", .. lines.Select(RowOf)];
+        string[] rows =
+            ["| | ECC | Raft | ratio (95 % interval) | pairs |", "|---|--:|--:|--:|--:|", .. lines.Select(RowOf)];
         return $"<!-- study {name} -->\n\n{string.Join('\n', rows)}\n\n<!-- end -->";
     });
-
-    /// <summary>Gives both stores' values in the line's only case, with the better one in bold.</summary>
-    private string SummaryRowOf(StudyLine line)
-    {
-        if (line.Find(ratios) is not [var (_, row)])
-        {
-            return $"| {line.Label} | {NotMeasured} | {NotMeasured} |";
-        }
-
-        return $"| {line.Label} | {Cell(row.Candidate, Winner.Ecc)} | {Cell(row.Baseline, Winner.Raft)} |";
-
-        string Cell(double value, Winner store)
-        {
-            var text = FormatValue(line.Metric, value);
-            return row.Winner == store ? $"**{text}**" : text;
-        }
-    }
 
     /// <summary>Gives the extremes of each store and of their ratio, and the fewest pairs of any case.</summary>
     private string RowOf(StudyLine line)

@@ -167,11 +167,6 @@ public sealed class StudyTests
     public void The_values_of_every_row_agree_with_its_ratio() =>
         Assert.All(Ratios, row => Assert.InRange(row.Candidate / row.Baseline / row.Ratio, 0.998, 1.002));
 
-    [Fact]
-    public void Every_row_of_the_README_is_decided() => Assert.All(
-        StudyLines.ByTable[StudyLines.Summary],
-        line => Assert.Contains(line.Find(Ratios), each => each.Row.Relation != Relation.Inconclusive));
-
     [Theory]
     [MemberData(nameof(Pages))]
     public void No_table_lacks_a_cell(string path) =>

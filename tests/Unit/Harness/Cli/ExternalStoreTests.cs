@@ -188,7 +188,8 @@ public sealed class ExternalStoreTests : IDisposable
             run.System.Launcher.Program, run.System.Launcher.Image, run.CompileFaults().ToJson(),
             run.Thresholds.All, shown,
             subcommand == "compare" ? (_cli.Comparison!.Repeat, _cli.Comparison.Force, _cli.Comparison.FailOn.Count,
-                _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos, _cli.Comparison.Rounds?.Soak)
+                _cli.Comparison.Strategies.Count, _cli.Comparison.BudgetNanos,
+                _cli.Comparison.Rounds.FirstOrDefault()?.Soak)
                 : null,
             subcommand == "shrink" ? (_cli.Shrunk!.Tries, _cli.Shrunk.BudgetNanos) : null,
         ];

@@ -67,7 +67,7 @@ public sealed class NetworkOptionTests
         Assert.Equal(0, await cli.Run(
             "compare", "--systems", "raft,ecc", "--sites", "n0|n1|n2", "--round-trip", "60ms", "--kill", "1"));
 
-        var rounds = cli.Comparison!.Rounds!;
+        var rounds = cli.Comparison!.Rounds[0];
         Assert.NotNull(rounds.WhyWhole);
         Assert.All(
             rounds.Kinds.SelectMany(kind => rounds.Sides.Select(side => rounds.Shape(side, kind, 0))),

@@ -323,7 +323,7 @@ public sealed class RunOptionTests
         using var cli = new CliRun();
         Assert.Equal(0, await cli.Run(
             "compare", "--strategies", "raft,raft", "--cluster", "attach", "--nodes", "a:1"));
-        Assert.Contains("running store", cli.Comparison!.Rounds!.WhyWhole, StringComparison.Ordinal);
+        Assert.Contains("running store", cli.Comparison!.Rounds[0].WhyWhole, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -109,33 +109,19 @@ public sealed class VaryTests : IDisposable
             options.Cells.Select(c => (c[0].Data.Records!.Value, c[0].RatePerSecond!.Value)));
     }
 
-    [Fact]
-    public async Task A_list_of_workloads_repeats_short_runs_and_kills_each_role_at_the_same_times()
-    {
-        var options = await OptionsAsync("--systems", "raft,ecc", "--workload", "a,b", "--kill", "2");
-
-        Assert.Equal(["Raft (primary killed)", "Raft (replicas killed)", "ECC"], options.Plan!.Sides);
-        Assert.Equal(["workloada", "workloadb"], options.Cells.Select(cell => cell[2].Data.Workload.Name));
-        Assert.Equal(3, options.Repeat);
-        var kills = Enumerable.Range(0, 3).Select(side => options.RunOf(1, side, 7).CompileFaults().Faults).ToList();
-        Assert.Equal(["replica", "primary", "replica", "replica"], kills[0].Concat(kills[1]).Select(k => k.Target.Word));
-        Assert.All(kills, own => Assert.Equal(
-            [(4e9, 8e9), (5e9, 9e9)], own.Select(kill => ((double)kill.AtNanos, (double)kill.HealAtNanos!))));
-    }
-
     [Theory]
+    [InlineData("--systems raft,ecc --workload a,b --kill 2", 2, null, 12)]
+    [InlineData("--systems raft,ecc,raft --workload a,b --budget 1m", 3, null, 12)]
     [InlineData("--systems raft,ecc --vary workload=a,b --kill 2", 2, 1, 30)]
-    [InlineData("--systems raft,ecc --workload a,b", 2, 3, 12)]
-    [InlineData("--systems raft --workload a,b --kill 1 --repeat 5 --duration 6s", 2, 5, 6)]
-    [InlineData("--systems raft --workload a,b --kill 1 --kill-role replica", 1, 3, 12)]
+    [InlineData("--systems raft,ecc --workload a,b --kill 1 --repeat 5 --duration 6s", 2, 5, 6)]
+    [InlineData("--systems raft --workload a,b --kill 1", 1, 3, 12)]
     [InlineData("--systems raft,ecc --workload a,b --vary kill=0,1", 2, 3, 12)]
-    [InlineData("--systems raft,ecc --workload a,b --kill 2 --no-restart --vary rate=10,20", 3, 3, 12)]
-    public async Task The_defaults_of_a_list_of_workloads_yield_to_what_was_typed(
-        string typed, int sides, int repeat, int seconds)
+    public async Task A_list_of_workloads_runs_in_rounds_unless_whole_runs_are_asked_for_or_needed(
+        string typed, int sides, int? repeat, int seconds)
     {
         var options = await OptionsAsync(typed.Split(' '));
 
-        Assert.Equal((sides, repeat), (options.Plan!.Sides.Count, options.Repeat));
+        Assert.Equal((sides, repeat), (options.Plan!.Sides.Count, options.Rounds.Count > 0 ? null : options.Repeat));
         Assert.Equal(seconds * 1_000_000_000L, options.Run.Load.DurationNanos);
     }
 

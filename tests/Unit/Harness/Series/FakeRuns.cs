@@ -29,6 +29,9 @@ internal sealed class FakeRuns : IDisposable
     /// <summary>Changes each summary after its verdict is known.</summary>
     public Func<Summary, Summary> Change { get; set; } = summary => summary;
 
+    /// <summary>Gives the shape of each run, from its options and its number.</summary>
+    public Func<RunRequest, int, FakeRun> Shape { get; set; } = (_, number) => new(number) { Seconds = 2, Kills = 0 };
+
     /// <summary>Gives the samples of each run's nodes; by default it has none.</summary>
     public Func<RunData, IReadOnlyList<NodeRow>> Samples { get; set; } = _ => [];
 
@@ -56,7 +59,7 @@ internal sealed class FakeRuns : IDisposable
         view.Phase("start");
 
         var kinds = causesOf(options);
-        var run = new FakeRun(Made.Count) { Seconds = 2, Kills = 0 }.Build();
+        var run = Shape(options, Made.Count).Build();
         var summary = Change(run.Summary.WithCauses(kinds.Select(kind => new Cause(kind, ""))));
         directory.Write(run.Manifest with
         {

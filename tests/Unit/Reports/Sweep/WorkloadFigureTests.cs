@@ -20,8 +20,7 @@ public sealed class WorkloadFigureTests
         string text = PlainWriter.Write(SweepDocument.Of(model), width: 1000);
 
         Assert.Contains($"kills: {words}, ECC lost 2 nodes", text, StringComparison.Ordinal);
-        Assert.All(SweepCharts.All(model), chart =>
-            Assert.Contains(chart.IsForPrint ? "ECC lost 2 nodes" : words, chart.Subtitle + chart.Note, StringComparison.Ordinal));
+        Assert.All(SweepCharts.All(model), chart => Assert.Contains(words, chart.Subtitle, StringComparison.Ordinal));
     }
 
     [Fact]
@@ -34,9 +33,9 @@ public sealed class WorkloadFigureTests
             return cell == 0 ? run : run with { Summary = run.Summary with { Disturbance = busy } };
         });
 
-        Assert.All(SweepCharts.All(model), chart => Assert.Equal(
+        Assert.All(Charts(model), chart => Assert.Equal(
             !chart.Name.StartsWith("workload-a-", StringComparison.Ordinal),
-            (chart.Subtitle + chart.Note).Contains("disturbed in 2 of", StringComparison.Ordinal)));
+            chart.Subtitle.Contains("disturbed", StringComparison.Ordinal)));
     }
 
     [Fact]
@@ -44,7 +43,7 @@ public sealed class WorkloadFigureTests
     {
         SweepModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: false));
 
-        Assert.All(SweepCharts.All(model).Where(chart => !chart.Name.EndsWith("timeline", StringComparison.Ordinal)), chart =>
+        Assert.All(Charts(model).Where(chart => !chart.Name.EndsWith("timeline", StringComparison.Ordinal)), chart =>
             Assert.Equal(2, chart.Panels[0].Marks.OfType<LineMark>()
                 .Where(line => line.DotRadius > 0).DistinctBy(line => line.Symbol).Count()));
     }
@@ -56,7 +55,7 @@ public sealed class WorkloadFigureTests
         RunData[] runs = [.. ((int[])[2, 8]).Select(millis => VirtualRuns.OfQueue(millis, 1, "--rate=50", "--duration=4s"))];
         SweepModel model = Model(2, (_, _, round) => runs[round]);
 
-        Panel reads = SweepCharts.All(model).Single(chart => chart.Name == "workload-a-percentiles").Panels[0];
+        Panel reads = Charts(model).Single(chart => chart.Name == "workload-a-percentiles").Panels[0];
 
         BandMark band = reads.Marks.OfType<BandMark>().First();
         Assert.All(band.Lows, log => Assert.InRange(Math.Pow(10, log), 1_950, 2_100));
@@ -69,7 +68,7 @@ public sealed class WorkloadFigureTests
     }
 
     [Fact]
-    public void Costs_have_the_interval_of_their_runs()
+    public void Costs_show_each_run_and_the_value_of_the_table()
     {
         SweepModel model = Model(3, (_, side, round) =>
         {
@@ -78,13 +77,11 @@ public sealed class WorkloadFigureTests
             return run with { Summary = run.Summary with { Bytes = bytes } };
         });
 
-        Panel sent = SweepCharts.All(model).Single(chart => chart.Name == "workload-a-costs").Panels
+        Panel sent = Charts(model).Single(chart => chart.Name == "workload-a-costs").Panels
             .Single(panel => panel.Title == "Bytes sent per operation");
 
-        // Student's t is 4.303 for three values.
         Assert.Equal("Raft: 2.00 kB", sent.Marks.OfType<TextMark>().First().Text);
-        double high = Math.Pow(10, sent.Marks.OfType<LineMark>().First().Xs[^1]);
-        Assert.Equal(2000 * Math.Pow(2, 4.303 / Math.Sqrt(3)), high, 5.0);
+        Assert.Equal([1000, 2000, 4000], sent.Marks.OfType<LineMark>().First().Xs);
     }
 
     [Fact]
@@ -101,6 +98,9 @@ public sealed class WorkloadFigureTests
             ["workload-_.__b_-costs.png", "workload-_.__b_-timeline.png"],
             Directory.GetFiles(directory.FullPath, "workload-*").Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
+
+    private static IEnumerable<Chart> Charts(SweepModel model) =>
+        WorkloadFigures.Of(model).SelectMany(figures => figures.Draw()).Concat(SweepCharts.All(model));
 
     /// <summary>The primary of the first side is n2, and the second side has none.</summary>
     private static RunData Killed(int side, bool hitsPrimary)

@@ -1,0 +1,122 @@
+using Testbed.Judging;
+
+namespace Testbed.Reports;
+
+/// <summary>Charts the ratios of all workloads, so that the side of a mark shows the better store.</summary>
+internal static class OverviewChart
+{
+    private const int MarkHeight = 13;
+
+    /// <summary>The space between two rows, in marks.</summary>
+    private const double Gap = 0.8;
+
+    /// <summary>How far the axis follows an interval beyond the outermost ratio, as a base-10 logarithm.</summary>
+    private const double MaxOverhang = 0.3;
+
+    private static readonly double[] Factors = [1.25, 1.5, 2, 3, 5, 10, 30, 100, 1_000, 10_000];
+
+    public static Chart Of(Overview overview, string name, string conditions)
+    {
+        OverviewFigure[] figures = [.. overview.Figures.Where(figure => figure.Advantage is not null)];
+        Axis x = Across(figures, overview);
+        List<Tick> rows = [];
+        List<Mark> marks = [new RuleMark(false, 0, Tone.Ink) { Dashed = false }];
+        double y = 0;
+        foreach (IGrouping<OverviewRow, OverviewFigure> row in figures.GroupBy(figure => figure.Row))
+        {
+            double edge = (1 + Gap) / 2;
+            rows.Add(new Tick(y - ((row.Count() - 1) / 2.0), row.Key.Label));
+            if (rows.Count % 2 == 1)
+            {
+                marks.Insert(0, new BoxMark(x.Min, x.Max, y - row.Count() + 1 - edge, y + edge, Tone.Muted) { Opacity = 0.08 });
+            }
+
+            marks.AddRange(row.SelectMany((figure, i) => Marks(figure, x, y - i)));
+            y -= row.Count() + Gap;
+        }
+
+        Panel panel = new()
+        {
+            Title = "One mark for each workload, with its interval",
+            X = x,
+            Y = new Axis("", y + ((1 + Gap) / 2), (1 + Gap) / 2, rows) { Grid = false },
+            Height = Math.Max(60, (int)(-y * MarkHeight)),
+            LeftPadding = 30 + (7 * rows.Select(row => row.Label.Length).DefaultIfEmpty().Max()),
+            Marks = marks,
+            Legend =
+            [
+                new($"{overview.Baseline} is better", ComparisonCharts.BaselineTone, LegendShape.Dot),
+                new("equivalent", Tone.Ink, LegendShape.Dot), new("inconclusive", Tone.Muted, LegendShape.Pale),
+                new($"{overview.Candidate} is better", ComparisonCharts.CandidateTone, LegendShape.Dot),
+            ],
+            Empty = figures.Length == 0 ? "no metric has a ratio" : null,
+        };
+        return new Chart(name, $"{overview.Baseline} or {overview.Candidate}: where each is better", conditions, [panel]);
+    }
+
+    /// <summary>Returns the base-10 logarithms of a figure's advantage and of the ends of its interval.</summary>
+    private static (double Low, double Middle, double High) Place(OverviewFigure figure)
+    {
+        double sign = figure.Outcome.Metric.Direction == Direction.LowerIsBetter ? -1 : 1;
+        double middle = Math.Log10(figure.Advantage!.Value);
+        if (figure.Outcome.VerdictInterval is not { } interval)
+        {
+            return (middle, middle, middle);
+        }
+
+        double[] ends = [sign * Math.Log10(interval.Low), sign * Math.Log10(interval.High)];
+        return (ends.Min(), middle, ends.Max());
+    }
+
+    private static Axis Across(OverviewFigure[] figures, Overview overview)
+    {
+        (double Low, double Middle, double High)[] places = [(-0.15, 0, 0.15), .. figures.Select(Place)];
+        double min = Math.Max(places.Min(place => place.Low), places.Min(place => place.Middle) - MaxOverhang);
+        double max = Math.Min(places.Max(place => place.High), places.Max(place => place.Middle) + MaxOverhang);
+        double span = max - min;
+        List<Tick> ticks = [new(0, "equal")];
+        double last = 0;
+        foreach (double factor in Factors)
+        {
+            double at = Math.Log10(factor);
+            if (at - last > span / 14)
+            {
+                ticks.AddRange(new Tick(-at, Units.Three(factor) + "x"), new Tick(at, Units.Three(factor) + "x"));
+                last = at;
+            }
+        }
+
+        // The names of the workloads stand to the right of their marks.
+        int longestName = overview.Pairs.Max(pair => pair.Workload.Length);
+        min -= 0.02 * span;
+        max += (0.03 + (0.01 * longestName)) * span;
+        string label = $"how many times better: {overview.Baseline} to the left, {overview.Candidate} to the right";
+        return new Axis(label, min, max, [.. ticks.Where(tick => tick.Position > min && tick.Position < max)]);
+    }
+
+    private static Mark[] Marks(OverviewFigure figure, Axis x, double y)
+    {
+        (double low, double middle, double high) = Place(figure);
+        double step = (x.Max - x.Min) / 100;
+        high = Math.Min(high, x.Max - ((2 + (0.8 * figure.Workload.Length)) * step));
+        Tone tone = figure.Outcome.Verdict switch
+        {
+            MetricVerdict.Better => ComparisonCharts.CandidateTone,
+            MetricVerdict.Worse => ComparisonCharts.BaselineTone,
+            MetricVerdict.Equivalent => Tone.Ink,
+            _ => Tone.Muted,
+        };
+        Mark[] marks =
+        [
+            new WhiskerMark(Math.Max(low, x.Min), middle, high, y, tone) { Opacity = tone == Tone.Muted ? 0.45 : 1 },
+            new TextMark(high + step, y, figure.Workload, Tone.Ink, Anchor.Left) { Size = 10 },
+        ];
+
+        // An arrowhead shows that the interval continues beyond the axis.
+        double[] cut = [.. low < x.Min ? [x.Min] : (double[])[], .. high < Place(figure).High ? [high] : (double[])[]];
+        return [.. marks, .. cut.Select(end => Arrowhead(end, end - (Math.Sign(end) * step), y, tone))];
+    }
+
+    private static LineMark Arrowhead(double tip, double back, double y, Tone tone) =>
+        new([back, tip, back], [y - 0.3, y, y + 0.3], tone);
+}
