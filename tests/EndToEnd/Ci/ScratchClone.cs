@@ -11,6 +11,7 @@ internal sealed class ScratchClone : IDisposable
         cp -R "$REAL/.ci" "$REAL/.gitignore" . && install "$REAL/tests/EndToEnd/Ci/dotnet.sh" bin/dotnet
         stub() { printf '#!/bin/sh\n%s\n' "$2" >"$1" && chmod 755 "$1"; }
         stub .ci/install '' && stub .ci/engine '' && stub .ci/arm64 '' && stub examples/xunit/run.sh ''
+        stub .ci/lint ''
         stub .ci/precompile 'echo "step: precompile"; install -D /bin/true "$1/harness"'
         stub .ci/cluster '[ "$1" != up ] || { echo "cluster: up" >&2; [ -z "$NO_CLUSTER" ]; }'
         stub pack.sh 'echo "step: pack"; install -D pack.sh artifacts/programs/x/node/testbed-node'
