@@ -108,7 +108,7 @@ internal static class CliHost
         }
         catch (Exception e)
         {
-            var (exitCode, message) = Explain(context, e, cancel);
+            var (exitCode, message) = Explain(context.Argv, e, cancel);
             var lines = exitCode == ExitCodes.Usage ? PrintableLines(message, context.Argv) : [message];
             Array.ForEach(lines, context.Error.WriteLine);
             junit?.Fail(exitCode, string.Join('\n', lines));
@@ -164,7 +164,8 @@ internal static class CliHost
     private static TextWriter Utf8Writer(Stream stream) =>
         TextWriter.Synchronized(new StreamWriter(stream, new UTF8Encoding(false)) { AutoFlush = true });
 
-    private static (int ExitCode, string Message) Explain(CliContext context, Exception e, CancellationToken cancel) =>
+    public static (int ExitCode, string Message) Explain(
+        IReadOnlyList<string> argv, Exception e, CancellationToken cancel) =>
         e switch
         {
             UsageException or FaultPlanException or ExternalClientException => (ExitCodes.Usage, e.Message),
@@ -176,7 +177,7 @@ internal static class CliHost
             OutOfMemoryException =>
                 (ExitCodes.Void, "the harness ran out of memory; give it more, or use a smaller input or load"),
             _ => (ExitCodes.Bug,
-                $"this is a bug in the harness: {FirstLine(e.Message)}; the stack trace is in {WriteTrace(context, e)}"),
+                $"this is a bug in the harness: {FirstLine(e.Message)}; the stack trace is in {WriteTrace(argv, e)}"),
         };
 
     /// <summary>A usage error has a line for each mistake, and may quote any character of the user's.</summary>
@@ -188,7 +189,7 @@ internal static class CliHost
         return Array.ConvertAll(mayQuoteBreak ? [text] : text.Split('\n'), TableLayout.Printable);
     }
 
-    private static string WriteTrace(CliContext context, Exception e)
+    private static string WriteTrace(IReadOnlyList<string> argv, Exception e)
     {
         var name = string.Create(
             CultureInfo.InvariantCulture,
@@ -196,7 +197,7 @@ internal static class CliHost
         var path = Path.Combine(Path.GetTempPath(), name);
         try
         {
-            File.WriteAllText(path, OutputFilter.Apply($"harness {string.Join(' ', context.Argv)}\n{e}\n"));
+            File.WriteAllText(path, OutputFilter.Apply($"harness {string.Join(' ', argv)}\n{e}\n"));
             return path;
         }
         catch (Exception io) when (io is IOException or UnauthorizedAccessException)

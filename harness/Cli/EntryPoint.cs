@@ -9,7 +9,41 @@ internal static class EntryPoint
 {
     // Inlining would load the engine even if the precompiled copy runs the command.
     [MethodImpl(MethodImplOptions.NoInlining)]
-    public static int Run(string[] args)
+    public static int Run(string[] args) => Guarded(args, () => Start(args))!.Value;
+
+    /// <summary>Returns null, and has no effect, if the command line may measure something.</summary>
+    public static int? RunUnlessMeasuring(string[] args) =>
+        Guarded(args, () => CliHost.MayMeasure(args) ? null : Start(args));
+
+    /// <summary>Explains a failure that precedes the command, as <see cref="CliHost"/> does for the command.</summary>
+    private static int? Guarded(string[] args, Func<int?> start)
+    {
+        try
+        {
+            RequireCurrentDirectory();
+            return start();
+        }
+        catch (Exception e)
+        {
+            var (exitCode, message) = CliHost.Explain(args, e, CancellationToken.None);
+            Console.Error.WriteLine(message);
+            return exitCode;
+        }
+    }
+
+    private static void RequireCurrentDirectory()
+    {
+        try
+        {
+            _ = Environment.CurrentDirectory;
+        }
+        catch (FileNotFoundException)
+        {
+            throw new UsageException("the current directory no longer exists; change to another one");
+        }
+    }
+
+    private static int Start(string[] args)
     {
         if ((DirectoryOwner.Become() ?? FileHandles.Complaint(FileHandles.Allowed)) is { } complaint)
         {
@@ -19,7 +53,4 @@ internal static class EntryPoint
 
         return CliHost.MainAsync(args).GetAwaiter().GetResult();
     }
-
-    /// <summary>Returns null, and has no effect, if the command line may measure something.</summary>
-    public static int? RunUnlessMeasuring(string[] args) => CliHost.MayMeasure(args) ? null : Run(args);
 }
