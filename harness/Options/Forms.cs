@@ -48,7 +48,7 @@ internal static class Forms
         && int.TryParse(first, NumberStyles.None, CultureInfo.InvariantCulture, out var n)
         && int.TryParse(second, NumberStyles.None, CultureInfo.InvariantCulture, out var k)
         && k >= 1 && k <= n && n <= 32
-            ? (n, k) : throw Wrong(text, "is not valid; expected n,k with 1 <= k <= n <= 32, such as 5,3"),
+            ? (n, k) : throw Wrong(text, "is not valid; expected n,k with 1 <= k < n <= 32, such as 5,3"),
         code => $"{code.n},{code.k}");
 
     /// <summary>A set of name=value pairs. If a name repeats, the last value wins.</summary>

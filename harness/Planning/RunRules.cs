@@ -50,6 +50,16 @@ internal static class RunRules
                     ? $"{name} keeps a full copy on every node" : $"{name} has no such option"), Flags.Code);
         }
 
+        if (!isAttached && system is { BuiltIn: not null, Facts.Redundancy: Redundancy.ErasureCoding })
+        {
+            var nodes = run.Store.Nodes;
+            ThrowIf(nodes == 1, $"{name} needs at least two nodes; for a single node, use --system raft",
+                Flags.Nodes, Flags.Code);
+            ThrowIf(run.Store.DataElements == nodes,
+                $"{name} needs fewer data elements than nodes; use --code {nodes},{nodes - 1}",
+                Flags.Nodes, Flags.Code);
+        }
+
         foreach (var (option, flag) in Flags.OfStores.Where(own => spec.Has(own.Flag)))
         {
             ThrowIf(system.Options.Count == 0,

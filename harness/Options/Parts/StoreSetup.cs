@@ -3,6 +3,7 @@ using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
+using Testbed.Results;
 
 namespace Testbed.Harness.Options.Parts;
 
@@ -77,7 +78,7 @@ internal record StoreSetup(
         var named = spec.Get(Flags.Nodes);
         var code = spec.Find(Flags.Code);
         var nodes = named?.Count ?? code?.Nodes ?? spec.Get(Flags.Sites)?.Nodes ?? system.DefaultNodes;
-        var dataElements = code?.DataElements ?? Math.Max(1, nodes - ((nodes - 1) / 2));
+        var dataElements = code?.DataElements ?? DefaultDataElements(system, nodes);
         var level = spec.Find(Flags.Level) ?? (isAttached ? null : system.DefaultDurability);
         var settings = SystemSettings.None;
         foreach (var (option, flag) in Flags.OfStores)
@@ -97,5 +98,12 @@ internal record StoreSetup(
             ChosenPromises = spec.Get(Flags.Promises),
             Caveats = isAttached ? [] : system.Client.CaveatsOf(nodes),
         };
+    }
+
+    /// <summary>Returns a majority of the nodes, but leaves one of two nodes for an erasure code's parity.</summary>
+    private static int DefaultDataElements(SystemDescription system, int nodes)
+    {
+        var needsParity = nodes == 2 && system.Facts.Redundancy == Redundancy.ErasureCoding;
+        return needsParity ? 1 : Math.Max(1, nodes - ((nodes - 1) / 2));
     }
 }

@@ -37,7 +37,7 @@ public sealed class FailoverOptionTests : IDisposable
     [InlineData("--failover-by pause")]
     [InlineData("--failovers 2 --failover-by stop")]
     [InlineData("--failover-by partition --trigger true")]
-    [InlineData("--failovers 2 --failover-by partition --nodes 1")]
+    [InlineData("--system raft --failovers 2 --failover-by partition --nodes 1")]
     [InlineData("--failovers 2 --failover-by partition --nodes postgres://app@localhost/app")]
     public async Task Failovers_that_cannot_be_measured_are_refused_in_one_line(string options)
     {
@@ -61,7 +61,8 @@ public sealed class FailoverOptionTests : IDisposable
     [Fact]
     public async Task A_single_node_gets_a_command_that_measures_a_restart()
     {
-        Assert.Equal(ExitCodes.Usage, await _cli.Run("run", "--nodes", "1", "--failovers", "3"));
+        var exitCode = await _cli.Run("run", "--system", "raft", "--nodes", "1", "--failovers", "3");
+        Assert.Equal(ExitCodes.Usage, exitCode);
 
         Assert.Equal(0, await _cli.Run(Assert.Single(_cli.ErrorLines).Split("run: harness ")[1].Split(' ')));
         Assert.Equal(1, _cli.Captured!.Faults.Request.Kill);

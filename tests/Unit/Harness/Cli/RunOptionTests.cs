@@ -112,11 +112,12 @@ public sealed class RunOptionTests
     [Fact]
     public async Task Nodes_alone_choose_a_code_that_tolerates_as_much_as_raft()
     {
-        foreach (var nodes in Enumerable.Range(1, 9))
+        foreach (var nodes in Enumerable.Range(2, 8))
         {
             var o = await Parse(
                 "run", "--nodes", nodes.ToString(System.Globalization.CultureInfo.InvariantCulture));
             Assert.Equal((nodes - 1) / 2, o.Store.Tolerance);
+            Assert.InRange(o.Store.DataElements, 1, nodes - 1);
         }
     }
 
@@ -180,7 +181,10 @@ public sealed class RunOptionTests
         { "--nodes 0", "--nodes: '0' is not a whole number from 1 to 32" },
         { "--nodes 2.5", "--nodes: '2.5' is not a whole number from 1 to 32" },
         { "--nodes many", "--nodes takes addresses only with --cluster attach; otherwise it takes the number of nodes to start" },
-        { "--code 3,5", "--code: '3,5' is not valid; expected n,k with 1 <= k <= n <= 32, such as 5,3" },
+        { "--code 3,5", "--code: '3,5' is not valid; expected n,k with 1 <= k < n <= 32, such as 5,3" },
+        { "--nodes 1", "ecc needs at least two nodes; for a single node, use --system raft" },
+        { "--code 1,1", "ecc needs at least two nodes; for a single node, use --system raft" },
+        { "--code 5,5", "ecc needs fewer data elements than nodes; use --code 5,4" },
         { "--nodes 5 --code 7,4", "--nodes 5 and --code 7,4 contradict each other" },
         { "--strategy raft --code 5,3",
             "--code is for --system ecc; raft keeps a full copy on every node" },
