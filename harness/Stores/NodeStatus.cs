@@ -103,7 +103,8 @@ internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
         status?.Number("store_payload_bytes"), status?.Number("store_total_bytes"), status?.Number("store_keys"),
         status?.Text("role") ?? "", status?.Number("gc_heap_bytes"), status?.Number("log_allocated_bytes"),
         status?.Text("standing") ?? "", status?.Number("slots_ready"), status?.Number("rebuilt_bytes"),
-        status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds, status?.Number("narrow_keys"))
+        status?.Number("rebuild_read_bytes"), status?.Rebuild?.FullRedundancySeconds, status?.Number("narrow_keys"),
+        status?.Number("store_used_bytes"))
     {
         Seen = status?.Seen,
     };

@@ -46,6 +46,12 @@ public sealed partial class KvStore
         _records.AllocatedBytes + _index.AllocatedBytes
             + (_ordered?.AllocatedBytes ?? 0) - _payloadBytes - _keyBytes);
 
+    /// <summary>
+    /// The part of <see cref="Bytes"/> that records and indexes use. The hash table counts in full, because it needs
+    /// its empty slots.
+    /// </summary>
+    public long UsedBytes => _records.UsedBytes + _index.AllocatedBytes + (_ordered?.UsedBytes ?? 0);
+
     /// <summary>Looks up a key. The payload span is valid until the store is next modified.</summary>
     public bool TryGet(ReadOnlySpan<byte> key, out RecordHeader header, out ReadOnlySpan<byte> payload)
     {

@@ -27,6 +27,9 @@ internal sealed class NodePool
     public long AllocatedBytes => (_chunks.Count * (long)ChunkNodes * Words * sizeof(uint))
         + (_chunks.Capacity * (long)IntPtr.Size);
 
+    /// <summary>The total size of the nodes that are not free.</summary>
+    public long UsedBytes => _count * (long)Words * sizeof(uint);
+
     /// <summary>Allocates an empty node.</summary>
     public uint Allocate(int level)
     {

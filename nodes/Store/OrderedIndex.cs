@@ -19,6 +19,8 @@ internal sealed class OrderedIndex(RecordMemory records)
 
     public long AllocatedBytes => _nodes.AllocatedBytes;
 
+    public long UsedBytes => _nodes.UsedBytes;
+
     /// <summary>Exposes the tree to tests.</summary>
     public (NodePool Nodes, uint Root) Tree => (_nodes, _root);
 

@@ -16,6 +16,9 @@ internal sealed class RecordMemory(int maxSegments)
     /// <inheritdoc cref="SlabAllocator.OccupiedBytes"/>
     public long OccupiedBytes => _allocator.OccupiedBytes;
 
+    /// <inheritdoc cref="SlabAllocator.UsedBytes"/>
+    public long UsedBytes => _allocator.UsedBytes;
+
     /// <inheritdoc cref="SlabAllocator.IsScattered"/>
     public bool IsScattered => _allocator.IsScattered;
 

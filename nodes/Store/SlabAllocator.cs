@@ -51,6 +51,9 @@ internal sealed class SlabAllocator(int maxSegments)
     /// <summary>The address space that the records consume.</summary>
     public long OccupiedBytes { get; private set; }
 
+    /// <summary>The size of the records' blocks, without the free space between them.</summary>
+    public long UsedBytes { get; private set; }
+
     /// <summary>True if fragmentation has used up all segments although the records would fit in fewer.</summary>
     public bool IsScattered => _segments == maxSegments - 1
         && OccupiedBytes < _segments * (long)SizeClasses.SegmentBytes / 32 * 31;
@@ -63,6 +66,7 @@ internal sealed class SlabAllocator(int maxSegments)
     public uint Allocate(int bytes)
     {
         OccupiedBytes += SizeClasses.Occupied(bytes);
+        UsedBytes += SizeClasses.Rounded(bytes);
         if (bytes <= SizeClasses.LargestSlabRecord)
         {
             return AllocateBlock(SizeClasses.Of(bytes));
@@ -80,6 +84,7 @@ internal sealed class SlabAllocator(int maxSegments)
     public void Free(uint reference, int bytes)
     {
         OccupiedBytes -= SizeClasses.Occupied(bytes);
+        UsedBytes -= SizeClasses.Rounded(bytes);
         if (bytes > SizeClasses.LargestSegmentRecord)
         {
             RemoveSegment((int)(reference >> PlaceBits));

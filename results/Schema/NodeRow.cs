@@ -34,7 +34,8 @@ public sealed partial record NodeRow(
     [CsvColumn("rebuilt_bytes")] long? RebuiltBytes = null,
     [CsvColumn("rebuild_read_bytes")] long? RebuildReadBytes = null,
     [CsvColumn("full_redundancy_seconds")] double? FullRedundancySeconds = null,
-    [CsvColumn("narrow_keys")] long? NarrowKeys = null)
+    [CsvColumn("narrow_keys")] long? NarrowKeys = null,
+    [CsvColumn("store_used_bytes")] long? StoreUsedBytes = null)
 {
     public const string Down = "down";
 

@@ -32,13 +32,15 @@ internal static class RunBytes
     }
 
     /// <summary>
-    /// Returns the payload bytes that the run added across all nodes, and a proportional share of the total stored
-    /// bytes. The total is prorated because overhead, mainly slabs, may belong to existing data.
+    /// Returns the payload bytes that the run added across all nodes, and a proportional share of the bytes in
+    /// use. The total is prorated because keys and metadata may belong to existing data.
     /// </summary>
     private static (long? Payload, long? Total) Stored(RunFindings found)
     {
         var payload = found.FinalSample.Sum(r => r.StorePayloadBytes ?? 0);
-        var total = found.FinalSample.Sum(r => r.StoreTotalBytes ?? 0);
+
+        // Nodes before 0.11.0 report only their total, which includes free space.
+        var total = found.FinalSample.Sum(r => r.StoreUsedBytes ?? r.StoreTotalBytes ?? 0);
         var before = found.SampleBefore.Sum(r => r.StorePayloadBytes ?? 0);
         var own = Math.Max(0, payload - before);
         return (own, before == 0 || payload == 0 ? total : (long)(total * ((double)own / payload)));

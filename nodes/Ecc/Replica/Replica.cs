@@ -482,6 +482,7 @@ internal sealed class Replica
         sink.Gauge("store_key_bytes", bytes.KeyBytes + Held.KeyBytes);
         sink.Gauge("store_metadata_bytes", bytes.MetadataBytes + heldOverhead);
         sink.Gauge("store_total_bytes", bytes.TotalBytes + Held.AllocatedBytes);
+        sink.Gauge("store_used_bytes", _store.UsedBytes + Held.TotalBytes);
         sink.Gauge("held_prewrites", Held.Count);
         sink.Gauge("held_bytes", Held.TotalBytes);
     }

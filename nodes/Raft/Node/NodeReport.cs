@@ -106,6 +106,7 @@ internal sealed class NodeReport(
         sink.Gauge("store_key_bytes", bytes.KeyBytes);
         sink.Gauge("store_metadata_bytes", bytes.MetadataBytes);
         sink.Gauge("store_total_bytes", bytes.TotalBytes);
+        sink.Gauge("store_used_bytes", machine.Store.UsedBytes);
     }
 
     private void WriteSessions(IStatusSink sink)

@@ -196,6 +196,34 @@ public sealed class KvStoreTests
         Assert.True(view.SequenceEqual(Payload(500, 1).AsSpan(100)));
     }
 
+    [Theory]
+    [InlineData(300, 100)]
+    [InlineData(300, 1024)]
+    [InlineData(1000, 1000)]
+    [InlineData(100, 20_000)]
+    [InlineData(10, 300_000)]
+    public void The_bytes_in_use_follow_the_records_and_not_the_segments(int keys, int valueBytes)
+    {
+        var store = new KvStore();
+        foreach (var bytes in (int[])[valueBytes, 2 * valueBytes, valueBytes])
+        {
+            for (var i = 0; i < 2 * keys; i++)
+            {
+                store.Put(Key(i), default, new byte[bytes]);
+            }
+
+            for (var i = 0; i < keys; i++)
+            {
+                store.Delete(Key(2 * i));
+            }
+
+            // Blocks are rounded up by a few percent, and each key has a header and a place in two indexes.
+            var content = store.Bytes.PayloadBytes + store.Bytes.KeyBytes;
+            Assert.InRange(store.UsedBytes, content + (12 * keys), (content * 1.05) + (80 * keys));
+            Assert.True(store.UsedBytes <= store.Bytes.TotalBytes);
+        }
+    }
+
     [Fact]
     public void All_memory_but_a_segment_of_each_kind_is_given_back_when_everything_is_deleted()
     {

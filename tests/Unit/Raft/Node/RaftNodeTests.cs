@@ -276,7 +276,7 @@ public sealed class RaftNodeTests
         node.Core.Report(metrics);
         Assert.Equal(("1", "1", "1"), (metrics["ready"], metrics["caught_up"], metrics["term"]));
         foreach (var name in (string[])["store_keys", "store_payload_bytes", "store_key_bytes",
-            "store_metadata_bytes",
+            "store_metadata_bytes", "store_used_bytes",
             "store_total_bytes", "commit_index", "applied_index", "last_index", "puts", "gets", "elections"])
         {
             Assert.NotEmpty(metrics[name]);

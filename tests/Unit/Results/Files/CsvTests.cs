@@ -76,13 +76,13 @@ public sealed class CsvTests
         ];
         Check(rows,
             """
-            t_ns,node,state,cpu_seconds,rss_bytes,working_set_bytes,cache_bytes,network_rx_bytes,network_tx_bytes,interface_rx_bytes,interface_tx_bytes,disk_read_bytes,disk_write_bytes,store_payload_bytes,store_total_bytes,store_keys,role,gc_heap_bytes,log_allocated_bytes,standing,slots_ready,rebuilt_bytes,rebuild_read_bytes,full_redundancy_seconds,narrow_keys
-            250000000,n0,up,1.25,104857600,90,80,1,2,10,20,3,4,5,6,7,leader,8,9,,,,,,
-            250000000,n2,up,,,,,,,,,,,,,,replica,,,recovering,12,3000,9500,,
-            500000000,n2,up,,,,,,,,,,,,,,replica,,,ready,256,4000,12500,0.375,17
-            250000000,n1,down,,,,,,,,,,,,,,,,,,,,,,
+            t_ns,node,state,cpu_seconds,rss_bytes,working_set_bytes,cache_bytes,network_rx_bytes,network_tx_bytes,interface_rx_bytes,interface_tx_bytes,disk_read_bytes,disk_write_bytes,store_payload_bytes,store_total_bytes,store_keys,role,gc_heap_bytes,log_allocated_bytes,standing,slots_ready,rebuilt_bytes,rebuild_read_bytes,full_redundancy_seconds,narrow_keys,store_used_bytes
+            250000000,n0,up,1.25,104857600,90,80,1,2,10,20,3,4,5,6,7,leader,8,9,,,,,,,
+            250000000,n2,up,,,,,,,,,,,,,,replica,,,recovering,12,3000,9500,,,
+            500000000,n2,up,,,,,,,,,,,,,,replica,,,ready,256,4000,12500,0.375,17,
+            250000000,n1,down,,,,,,,,,,,,,,,,,,,,,,,
 
-            """, columns: 25);
+            """, columns: 26);
     }
 
     [Fact]
