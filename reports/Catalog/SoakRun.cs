@@ -44,7 +44,7 @@ internal sealed class SoakRun(Findings findings)
     /// The longest stall after the first fault, including stalls caused by late failure detection or by the node
     /// rejoining.
     /// </summary>
-    public double? FaultStallMicros => new[] { findings.ReadStallNs, findings.WriteStallNs }.Max() / 1e3;
+    public double? FaultStallMicros => findings.StallNs / 1e3;
 
     /// <summary>True if <see cref="FaultStallMicros"/> is an outage that began once a node was restarted.</summary>
     public bool StallsAtReturn => findings.Outages.Any(outage =>

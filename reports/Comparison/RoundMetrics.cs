@@ -41,7 +41,7 @@ internal static class RoundMetrics
     [
         new(Stall, "stall", Direction.LowerIsBetter, StallMicros, Units.Micros)
         {
-            IsOfFaults = true, StallNanos = LongerStallNanos,
+            IsOfFaults = true, StallNanos = fault => fault.StallNs,
         },
         new(CatchUp, "time to catch up", Direction.LowerIsBetter, CatchUpMicros, Units.Micros),
         new(CatchUpCrossSite, "bytes between sites per catch-up", Direction.LowerIsBetter,
@@ -203,13 +203,11 @@ internal static class RoundMetrics
         };
     }
 
-    private static long? LongerStallNanos(FaultMetrics fault) => new[] { fault.ReadStallNs, fault.WriteStallNs }.Max();
-
     /// <summary>Returns the stall at a run's kills, or the longest stall if it has other faults.</summary>
     private static double? StallMicros(Findings run)
     {
         bool areKills = run.Faults.Count > 0 && run.Faults.All(fault => fault.Kind == FaultKinds.Kill.Name);
-        double? atKills = areKills ? MeanStallMicros(run.Run, LongerStallNanos) : null;
+        double? atKills = areKills ? MeanStallMicros(run.Run, kill => kill.StallNs) : null;
         return atKills ?? new SoakRun(run).FaultStallMicros;
     }
 

@@ -25,6 +25,7 @@ internal sealed class Findings
         WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
             run.Summary, [.. run.Faults.Where(row => takesAway(row.Kind))], run.Manifest.Nodes,
             () => OperationTimes.Of(run.Windows));
+        Stops = OutsideStops.Of(run);
         Total = [.. Ordered(PhaseNames.Measured)];
         Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasMetrics)];
         Reads = WindowSeries.Of(run, Clock, OperationNames.IsRead);
@@ -80,6 +81,8 @@ internal sealed class Findings
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
 
+    public IReadOnlyList<OutsideStop> Stops { get; }
+
     /// <summary>The intervals in which other programs or the host took CPU time that the run needed.</summary>
     public IReadOnlyList<(double Start, double End)> Disturbed { get; }
 
@@ -121,12 +124,15 @@ internal sealed class Findings
     public long Attempted => Total.Sum(o => o.Offered);
 
     /// <summary>
-    /// The failover time of reads: the longest stall at a fault, or outage after one. Null if there were no faults or
-    /// no reads.
+    /// The failover time of reads: the longest stall at a fault, or outage after one. Null if there were no faults, or
+    /// if no read met one of them.
     /// </summary>
     public long? ReadStallNs => Stall(isRead: true);
 
     public long? WriteStallNs => Stall(isRead: false);
+
+    /// <summary>The longest stall of reads or writes. A fault needs to have been met by only one of the two.</summary>
+    public long? StallNs => new[] { ReadStallNs, WriteStallNs, LongestAtFaults(fault => fault.StallNs) }.Max();
 
     /// <summary>Computes <c>LostWrites</c> from a summary.</summary>
     internal static long? LostWritesOf(Summary s)
@@ -163,6 +169,26 @@ internal sealed class Findings
     public bool IsDisturbed(double from, double until) => Disturbed.Any(
         span => span.Start - AroundDisturbanceSeconds < until && span.End + AroundDisturbanceSeconds > from);
 
+    /// <summary>
+    /// Returns the longest stall at any fault. If that of one fault is unknown, the others cannot stand in for it, and
+    /// only one as long as an outage is still worth stating.
+    /// </summary>
+    private long? LongestAtFaults(Func<FaultMetrics, long?> ofFault)
+    {
+        // A fault in the warm-up counts only through an outage that lasted into the measurement.
+        List<long?> stalls =
+        [
+            .. Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id && shown.Start >= 0))
+                .Select(ofFault),
+        ];
+        if (stalls.Contains(null))
+        {
+            stalls.RemoveAll(stall => stall < WindowSeries.WindowNs);
+        }
+
+        return stalls.Max();
+    }
+
     private long? Stall(bool isRead)
     {
         if (Faults.Count == 0)
@@ -170,11 +196,9 @@ internal sealed class Findings
             return null;
         }
 
-        // A fault in the warm-up counts only through an outage that lasted into the measurement.
-        long? stall = Run.Summary.Faults.Where(fault => Faults.Any(shown => shown.Id == fault.Id && shown.Start >= 0))
-            .Select(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs)
-            .Concat(Outages.Where(outage => outage.FaultIds.Count > 0 && outage.LengthOf(isRead) > 0)
-                .Select(outage => (long?)outage.LengthOf(isRead)))
+        long? stall = Outages.Where(outage => outage.FaultIds.Count > 0 && outage.LengthOf(isRead) > 0)
+            .Select(outage => (long?)outage.LengthOf(isRead))
+            .Append(LongestAtFaults(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs))
             .Max();
         if (Run.Summary.Outages is not null)
         {

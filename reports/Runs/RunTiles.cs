@@ -212,7 +212,7 @@ internal static class RunTiles
         }
         else if (findings.Deepest is not null)
         {
-            yield return new("longest stall", Units.Nanos(new[] { findings.ReadStallNs, findings.WriteStallNs }.Max()),
+            yield return new("longest stall", Units.Nanos(findings.StallNs),
                 "at a fault" + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
     }

@@ -118,29 +118,29 @@ public sealed class OperationTimes : IDisposable
 
     /// <summary>
     /// Returns the longest wait of the reads or writes that were in flight or scheduled in a short interval. One that
-    /// failed waits until a later one succeeds or until <paramref name="endNanos"/>, whatever its timeout. If no
-    /// operation was scheduled in the interval, the next one is used. Returns null if there is none.
+    /// failed waits until a later one succeeds or until <paramref name="endNanos"/>, whatever its timeout. Returns null
+    /// if they were too rare to meet a stall, since an operation that comes before or after one says nothing about it.
     /// </summary>
     public long? Stall(bool isRead, long fromNanos, long untilNanos, long endNanos)
     {
-        var near = Due(isRead, fromNanos - WindowRow.LengthNanos, Math.Min(endNanos, untilNanos + NextNanos)).ToList();
-        var next = near.Where(each => each.Due >= fromNanos).Min(each => (long?)each.Due);
-        var lastDue = Math.Max(untilNanos, next ?? untilNanos);
-        var met = near.FindAll(each => each.Due <= lastDue && each.Due + (long)each.Took >= fromNanos);
-        if (met.Count == 0)
+        var waits = Waits(isRead, fromNanos, untilNanos, endNanos);
+        if (waits.Count == 0)
         {
             return null;
         }
 
-        double stall = met.Max(each => float.IsFinite(each.Latency) ? each.Took : 0);
-        var failed = met.FindAll(each => float.IsInfinity(each.Latency)).ConvertAll(each => each.Due);
-        if (failed.Count > 0)
+        var longest = waits.Max(wait => wait.Length);
+        var wasTested = waits.Exists(wait => wait.From >= fromNanos && wait.From <= untilNanos);
+        if (!wasTested && longest < untilNanos - fromNanos)
         {
-            var back = Math.Min(FirstEnd(isRead, failed.Max(), endNanos) ?? endNanos, endNanos);
-            stall = Math.Max(stall, back - failed.Min());
+            return null;
         }
 
-        return (long)stall;
+        // A much longer wait of the other kind shows when the store stalled.
+        var other = Waits(!isRead, fromNanos, untilNanos, endNanos).DefaultIfEmpty().MaxBy(wait => wait.Length);
+        var hasMissedIt = other.Length > Silences.TimesUsualLatency * longest
+            && !waits.Exists(wait => wait.From < other.Until && wait.Until > other.From);
+        return hasMissedIt ? null : longest;
     }
 
     public void Dispose() => _file?.Dispose();
@@ -173,6 +173,28 @@ public sealed class OperationTimes : IDisposable
 
             return found;
         }
+    }
+
+    /// <summary>
+    /// Returns the waits of the operations that were in flight or scheduled in an interval. If none was scheduled in
+    /// it, the next one is included. All failures form one wait.
+    /// </summary>
+    private List<Period> Waits(bool isRead, long fromNanos, long untilNanos, long endNanos)
+    {
+        var near = Due(isRead, fromNanos - WindowRow.LengthNanos, Math.Min(endNanos, untilNanos + NextNanos)).ToList();
+        var next = near.Where(each => each.Due >= fromNanos).Min(each => (long?)each.Due);
+        var lastDue = Math.Max(untilNanos, next ?? untilNanos);
+        var met = near.FindAll(each => each.Due <= lastDue && each.Due + (long)each.Took >= fromNanos);
+        var waits = met.FindAll(each => float.IsFinite(each.Latency))
+            .ConvertAll(each => new Period(each.Due, each.Due + (long)each.Took));
+        var failed = met.FindAll(each => float.IsInfinity(each.Latency)).ConvertAll(each => each.Due);
+        if (failed.Count > 0)
+        {
+            var back = Math.Min(FirstEnd(isRead, failed.Max(), endNanos) ?? endNanos, endNanos);
+            waits.Add(new Period(failed.Min(), (long)back));
+        }
+
+        return waits;
     }
 
     /// <summary>

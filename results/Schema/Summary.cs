@@ -436,6 +436,10 @@ public sealed record FaultMetrics(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? WriteStallNs { get; init; }
 
+    /// <summary>The stall at the fault: the longer of the read and the write stall, as far as they are known.</summary>
+    [JsonIgnore]
+    public long? StallNs => new[] { ReadStallNs, WriteStallNs }.Max();
+
     /// <summary>
     /// The fault's deviation from its schedule. Null if it ran as scheduled, and in runs before 0.5.0.
     /// </summary>
