@@ -33,17 +33,46 @@ internal static class FaultNews
             yield break;
         }
 
-        double? longest = findings.Outages.Count > 0 ? null : findings.Total.Max(each => each.LatencyMaxUs);
+        string? longest = LongestWait(findings);
         if (SuccessRule.Failures(findings.Total) is { } failures)
         {
-            string wait = longest is null ? "" : $", and the longest wait for a success was {Units.Micros(longest)}";
+            string wait = longest is null ? "" : $", and the longest wait for a success {longest}";
             yield return new News(findings.Downs.Count > 0 ? NewsRank.Outage : NewsRank.Stall, failures + wait);
         }
         else if (findings.Downs.Count == 0)
         {
-            string wait = longest is null ? "" : $", and the longest wait was {Units.Micros(longest)}";
+            string wait = longest is null ? "" : $", and the longest wait {longest}";
             yield return new News(NewsRank.Faults, NoneFailed(findings) + wait);
         }
+    }
+
+    /// <summary>
+    /// Returns text such as "at the kills was 4.35 ms", or null if the wait is unknown or an outage gives it. The run's
+    /// slowest operation will not do, because it may have come at any time.
+    /// </summary>
+    private static string? LongestWait(Findings findings)
+    {
+        if (findings.Downs.Count > 0 || findings.Outages.Any(outage => outage.FaultIds.Count > 0))
+        {
+            return null;
+        }
+
+        // A fault that leaves its node running, such as a slow link, can delay operations for as long as it lasts.
+        IEnumerable<double?> whileActive =
+            from fault in findings.Faults
+            where FaultKinds.Find(fault.Kind)?.EndsNode != true
+            from series in new[] { findings.Reads, findings.Writes }
+            from window in series.Seconds.Index()
+            where window.Item >= Math.Max(0, fault.Start) && window.Item < fault.End
+            select Units.Finite(series.MaxUs[window.Index]);
+        if (whileActive.Append(findings.StallNs / 1e3).Max() is not double micros)
+        {
+            return null;
+        }
+
+        string noun = findings.Faults.All(fault => fault.Kind == FaultKinds.Kill.Name) ? "kill" : "fault";
+        string plural = findings.Faults.Count > 1 ? "s" : "";
+        return $"at the {noun}{plural} was {Units.Micros(micros)}";
     }
 
     private static string NoneFailed(Findings findings)

@@ -8,26 +8,47 @@ internal static class OutageNews
 {
     public static IEnumerable<News> Of(Findings findings)
     {
-        string others = findings.OtherOutages.Count < findings.Outages.Count ? "apart from the failovers, " : "";
-        if (findings.Downs.Intersect(findings.OtherOutages).ToList() is [_, ..] downs)
+        foreach (IGrouping<string, Outage> alike in findings.OtherOutages.GroupBy(outage => Prefix(outage, findings)))
         {
-            string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
-            string subject = OnlyKind(downs) is { } kind ? $"{kind} were {down}" : down;
-            yield return new News(NewsRank.Outage, ChartNames.Sentence($"{others}{subject} {Lengths(downs)}"));
-        }
-
-        if (findings.Stalls.Intersect(findings.OtherOutages).ToList() is [_, ..] stalls)
-        {
-            string some = stalls.All(stall => stall.IsPartial) ? "some " : "";
-            string verb = findings.Downs.Count > 0 ? "also stalled" : "stalled";
-            string text = $"{others}{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
-            yield return new News(NewsRank.Stall, ChartNames.Sentence(text));
+            foreach (News news in Sentences(alike.Key, [.. alike], findings))
+            {
+                yield return news;
+            }
         }
 
         if (findings is { Downs.Count: > 0, Series: null, Run.Summary.Stages: null }
             && Latency(findings.Run.Summary.OutsideOutages ?? []) is { } latency)
         {
             yield return new News(NewsRank.Aftermath, latency);
+        }
+    }
+
+    /// <summary>Returns the words that keep a reader from blaming an outage on the run's failovers or faults.</summary>
+    private static string Prefix(Outage outage, Findings findings)
+    {
+        if (findings.OtherOutages.Count < findings.Outages.Count)
+        {
+            return "apart from the failovers, ";
+        }
+
+        return findings.Faults.Count > 0 && outage.FaultIds.Count == 0 ? "apart from the faults, " : "";
+    }
+
+    private static IEnumerable<News> Sentences(string prefix, Outage[] outages, Findings findings)
+    {
+        if (findings.Downs.Intersect(outages).ToList() is [_, ..] downs)
+        {
+            string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
+            string subject = OnlyKind(downs) is { } kind ? $"{kind} were {down}" : down;
+            yield return new News(NewsRank.Outage, ChartNames.Sentence($"{prefix}{subject} {Lengths(downs)}"));
+        }
+
+        if (findings.Stalls.Intersect(outages).ToList() is [_, ..] stalls)
+        {
+            string some = stalls.All(stall => stall.IsPartial) ? "some " : "";
+            string verb = findings.Downs.Count > 0 ? "also stalled" : "stalled";
+            string text = $"{prefix}{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
+            yield return new News(NewsRank.Stall, ChartNames.Sentence(text));
         }
     }
 

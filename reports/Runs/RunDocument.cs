@@ -67,7 +67,7 @@ internal static class RunDocument
                 Faults(findings),
                 promises with { In = arePromisesNews ? Media.None : Media.Page },
                 new Section("Correctness and cost", Correctness(findings)),
-                Nodes(run, summary, m.SystemFacts),
+                Nodes(findings, summary, m.SystemFacts),
                 new Section("Notes", new LabelledList(new Labelled("note", [.. Notes(run)]))),
                 new LabelledList(
                     SummaryTerms.Of(findings),
@@ -184,13 +184,15 @@ internal static class RunDocument
         string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
         Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")
             with { In = Media.Page };
+        bool wasCalm = findings.Outages.Count == 0 && findings.Stops.Count == 0;
         return new Section("Faults and availability",
             new LabelledList(
-                new Labelled("faults", faults.Count == 0 ? [findings.Outages.Count == 0 ? "none" : "none injected"] :
+                new Labelled("faults", faults.Count == 0 ? [wasCalm ? "none" : "none injected"] :
                 [
                     .. FaultLines(findings, MaxSentences),
                     .. FaultSentences.Around(findings),
                 ]),
+                StopNews.Lines(findings, MaxSentences),
                 AppNews.Lines(findings, MaxSentences),
                 new Labelled("neighbours", [.. ContainerNews.Neighbours(findings.Run)]),
                 new Labelled("keys", summary.KeyAvailability is { } keys ? [FaultSentences.Keys(keys)] : []),
@@ -198,8 +200,8 @@ internal static class RunDocument
             Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
                 .Number("healed", f => At(f.HealedNs))
                 .Number("noticed", f => FaultSentences.WithinWindow(Of(f)?.DetectNs))
-                .Number("no reads for", f => Units.Nanos(Of(f)?.ReadStallNs ?? Of(f)?.UnavailableReadNs))
-                .Number("no writes for", f => Units.Nanos(Of(f)?.WriteStallNs ?? Of(f)?.UnavailableWriteNs))
+                .Number("no reads for", f => Stall(Of(f)?.ReadStallNs, Of(f)?.UnavailableReadNs))
+                .Number("no writes for", f => Stall(Of(f)?.WriteStallNs, Of(f)?.UnavailableWriteNs))
                 .Number("full service", f => FaultSentences.WithinWindow(Of(f)?.FullRecoveryNs))
                 .Number("caught up after", f => Units.Nanos(hidesCatchUp ? null : FaultSentences.CatchUpNs(Of(f))))
                 .Number("succeeded while down",
@@ -207,6 +209,10 @@ internal static class RunDocument
             Rows().Number("requested", f => At(f.RequestedNs)).Number("observed", f => At(f.ObservedNs))
                 .Text("evidence", f => f.Evidence).Text("evidence of healing", f => f.HealEvidence));
     }
+
+    /// <summary>Windows without a success can show an unmeasured stall, but cannot rule one out.</summary>
+    private static string Stall(long? measured, long? ofWindows) =>
+        Units.Nanos(measured ?? (ofWindows > 0 ? ofWindows : null));
 
     internal static IEnumerable<string> FaultLines(Findings findings, int max)
     {
@@ -288,11 +294,17 @@ internal static class RunDocument
         + (syncs.Timed == 0 ? "" : $"; p50 {Units.Micros(syncs.LatencyP50Us)}, p99 {Units.Micros(syncs.LatencyP99Us)}")
         + (syncs.Uncounted is null ? "" : $"; writes by {syncs.Uncounted} are not counted");
 
-    private static Section Nodes(RunData run, Summary summary, SystemFacts facts) => new("Nodes",
-        Table.Of(summary.Nodes).Text("node", n => NodeNames.Of(run, n.Node)).Text("state", n => n.State)
+    /// <summary>Only the harness's own restarts are counted, so the count would mislead after others.</summary>
+    private static string Restarts(NodeTotals node, Findings findings)
+    {
+        bool mayBeMore = findings.Run.Summary is { Faults: [], Outages.Count: > 0 }
+            || findings.Stops.Any(stop => stop.Node == node.Node);
+        return mayBeMore ? "" : Units.Count(node.Restarts);
+    }
 
-            // Only the harness's own restarts are counted, so 0 would mislead after an outage from outside.
-            .Number("restarts", n => summary is { Faults: [], Outages.Count: > 0 } ? "" : Units.Count(n.Restarts))
+    private static Section Nodes(Findings findings, Summary summary, SystemFacts facts) => new("Nodes",
+        Table.Of(summary.Nodes).Text("node", n => NodeNames.Of(findings.Run, n.Node)).Text("state", n => n.State)
+            .Number("restarts", n => Restarts(n, findings))
             .Number(facts.HidesCatchUp ? "accepts connections" : "caught up",
                 n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
             .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),

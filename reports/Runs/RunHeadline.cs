@@ -53,6 +53,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         OutageNews.Of,
         FreshNews.Of,
         FaultNews.Cost,
+        StopNews.Of,
         AppNews.Of,
         FailoverNews.OfKills,
         RoleNews.Of,

@@ -94,6 +94,7 @@ internal static class ScreenSummary
         [
             hasFailoverTable ? null : new(OutageBlocks.Label(findings), [.. outages]),
             hasFailoverTable ? null : new("faults", [.. faults]),
+            StopNews.Lines(findings, events),
             has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
             AppNews.Lines(findings, events),
             RunDocument.Cache(findings.Run, events),

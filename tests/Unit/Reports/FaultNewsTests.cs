@@ -29,19 +29,52 @@ public sealed class FaultNewsTests
     [Theory]
     [MemberData(nameof(Kinds))]
     public void Every_kind_of_fault_gets_a_sentence(string kind) => Assert.Matches(
-        @"^1 of 5 nodes (was (?!with )|had )[a-z ]+\. No operation failed, and the longest wait was [\d.]+ ms\.$",
+        @"^1 of 5 nodes (was (?!with )|had )[a-z ]+\. No operation failed, and the longest wait at the (kill|fault) was [\d.]+ ms\.$",
         HeadlineOf($"{kind} n1 10 20").Lead);
 
-    [Fact]
-    public void The_longest_wait_is_that_of_the_slowest_answer()
+    /// <summary>The warm-up takes a second, so the fault lasts from 3 to 5 s on the store's clock.</summary>
+    [Theory]
+    [InlineData("kill", 3_020, @"at the kill was (49|50)\.\d ms\.")]
+    [InlineData("kill", 2_000, @"at the kill was [12]\.\d+ ms\.")]
+    [InlineData("kill", 4_000, @"at the kill was [12]\.\d+ ms\.")]
+    [InlineData("kill", 6_500, @"at the kill was [12]\.\d+ ms\.")]
+    [InlineData("pause", 4_000, @"at the fault was (49|50)\.\d ms\.")]
+    [InlineData("pause", 6_500, @"at the fault was [12]\.\d+ ms\.")]
+    public void A_slow_answer_is_blamed_on_a_fault_only_if_it_met_it(string kind, int slowAtMillis, string wait)
     {
         using MemoryRun run = new();
-        int count = 0;
-        run.Store.Millis = _ => ++count == 300 ? 49 : 1;
+        double? start = null;
+        int slow = 0;
+        run.Store.Millis = _ =>
+        {
+            start ??= run.Millis;
+            return run.Millis - start >= slowAtMillis && slow++ == 0 ? 49 : 1;
+        };
 
-        string text = run.Make(1, "--kill=1", "--duration=6s", "--rate=100").Text;
+        string text = run.Make(1, $"--fault={kind}:n1@2s for 2s", "--duration=6s", "--rate=200", "--arrival=constant").Text;
 
-        Assert.Matches(@"^VALID  1 of 3 nodes was killed\. No operation failed, and the longest wait was (49|50)\.\d ms\.", text);
+        Assert.Matches(@"^VALID  1 of 3 nodes was \w+\. No operation failed, and the longest wait " + wait, text);
+    }
+
+    [Theory]
+    [InlineData(3_000, "Requests stalled for")]
+    [InlineData(1_500, "Apart from the faults, requests stalled for")]
+    [InlineData(12_000, "Apart from the faults, requests stalled for")]
+    public void A_stall_away_from_the_faults_is_not_blamed_on_them(int fromMillis, string sentence)
+    {
+        using MemoryRun run = new();
+        double? start = null;
+        run.Store.Millis = _ =>
+        {
+            start ??= run.Millis;
+            double left = start.Value + fromMillis + 400 - run.Millis;
+            return left is > 1 and <= 400 ? (int)left : 1;
+        };
+
+        var made = run.Make(1, "--fault=kill:n1@2s for 2s", "--duration=13s", "--rate=100");
+
+        string answer = RunHeadline.Of(new Findings(RunData.Load(made.DirectoryPath))).Answer;
+        Assert.Contains(". " + sentence, answer, StringComparison.Ordinal);
     }
 
     [Fact]
