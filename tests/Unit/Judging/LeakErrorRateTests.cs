@@ -45,6 +45,11 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
         Assert.All(ends, each => Assert.InRange(each[FailState.Kept].Count(), Gates * 6 / 7, Gates));
     }
 
+    [Fact]
+    public void Seven_of_ten_gates_fail_a_leak_of_three_floors_instead_of_leaving_it_undecided() =>
+        Assert.All(Noises.Keys, kind =>
+            Assert.InRange(Simulate(kind, Rule, leak: 3)[FailState.Failed].Count(), Gates * 7 / 10, Gates));
+
     private static double Normal(Random random) =>
         Math.Sqrt(-2 * Math.Log(1 - random.NextDouble())) * Math.Cos(2 * Math.PI * random.NextDouble());
 
