@@ -10,7 +10,7 @@ namespace Testbed.Reports;
 /// </summary>
 public static class TrendReport
 {
-    /// <summary>The limit of a file's size, which is enough for 40,000 runs.</summary>
+    /// <summary>The limit of a file's size, which is enough for 30,000 runs.</summary>
     private const int MaxMebibytes = 16;
 
     /// <summary>
@@ -42,8 +42,7 @@ public static class TrendReport
         if (TrendSetup.Conflict([row.Setup, .. rows.Select(r => r.Setup)]) is var (added, other))
         {
             throw new ResultsException(
-                $"{file} tracks runs with '{other}', but {row.Run} has '{added}'; choose "
-                + "another file with --file");
+                $"{file} tracks runs with {other}, but {row.Run} has {added}; choose another file with --file");
         }
 
         if (CsvRows.Columns(file).FirstOrDefault(c => !IsKnown(c)) is { } column)
@@ -69,11 +68,10 @@ public static class TrendReport
 
         if (TrendSetup.Conflict(rows.Select(r => r.Setup)) is var (one, other))
         {
-            throw new ResultsException(
-                $"{file} mixes runs with '{one}' and '{other}'; keep them in separate files");
+            throw new ResultsException($"{file} mixes runs with {one} and {other}; keep them in separate files");
         }
 
-        string setup = TrendSetup.Fullest(rows.Select(r => r.Setup));
+        string setup = TrendSetup.Fullest(rows.Select(r => TrendSetup.Parse(r.Setup))).Shown;
         var table = Table.Of(
             from metric in TrendRow.Metrics
             let known = rows.FindAll(r => metric.Of(r) is not null)
@@ -93,12 +91,25 @@ public static class TrendReport
             new Document("Trend", answer + Doubt(rows)) { Blocks = [table] }, TableLayout.Unlimited);
     }
 
-    /// <summary>Returns a clause on the rows that may have another durability than the rest, or nothing.</summary>
+    /// <summary>Returns clauses on the rows whose setup may differ from the rest, or nothing.</summary>
     private static string Doubt(List<TrendRow> rows)
     {
-        int unknown = rows.Count(r => TrendSetup.LacksDurability(r.Setup));
-        return unknown == 0 || unknown == rows.Count ? ""
-            : $"; the server's durability was not recorded for {Units.Count(unknown, "run")}, and may have differed";
+        List<TrendSetup> setups = rows.ConvertAll(r => TrendSetup.Parse(r.Setup));
+        string doubt = "";
+        int unknown = setups.Count(setup => setup.LacksDurability);
+        if (unknown > 0 && unknown < rows.Count)
+        {
+            doubt += $"; the server's durability was not recorded for {Units.Count(unknown, "run")}, and may have differed";
+        }
+
+        int partial = setups.Count(setup => setup.Rest is null);
+        if (partial > 0 && rows.Count > 1)
+        {
+            doubt += $"; an earlier release recorded only part of the setup of {Units.Count(partial, "run")}, so "
+                + "settings such as fieldlength or --kill-role may have differed";
+        }
+
+        return doubt;
     }
 
     /// <summary>
@@ -133,7 +144,8 @@ public static class TrendReport
             m.Options.GetValueOrDefault("timeout_ns"), CultureInfo.InvariantCulture, out long nanos)
                 ? nanos / 1e3 : 1e6;
         IReadOnlyList<Metric> metrics = Metrics.For([findings]);
-        return TrendRow.Create(m.StartedUtc, commit ?? CommitOf(m), m.RunId, TrendSetup.Of(findings.Run), ValueOf);
+        string setup = TrendSetup.Of(findings.Run).Cell;
+        return TrendRow.Create(m.StartedUtc, commit ?? CommitOf(m), m.RunId, setup, ValueOf);
 
         double? ValueOf(string column)
         {

@@ -5,16 +5,18 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>
-/// Builds and compares a trend's <c>setup</c> column, which lists the settings that all runs in a series must share.
-/// Store, cluster and rate come first, followed by a semicolon and the load details. Version 0.1.0 wrote no details, so
-/// its rows match any details. Versions before 0.10.0 wrote no durability of an attached server, so an unknown one
-/// matches any.
+/// A cell of a trend's <c>setup</c> column. It has up to three parts, separated by semicolons, because each release
+/// must match its rows with those of earlier ones. Two cells are compared by the last part that both have.
 /// </summary>
-internal static partial class TrendSetup
+/// <param name="Head">The store, cluster and rate. Before 0.10.0, an attached server's durability is unknown.</param>
+/// <param name="Load">The settings that 0.2.0 to 0.10.0 recorded, or null in a row of 0.1.0.</param>
+/// <param name="Rest">The run's <see cref="RunSetup"/> without its cluster, or null before 0.11.0.</param>
+internal sealed partial record TrendSetup(string Head, string? Load, string? Rest)
 {
     private const string Unknown = "unknown";
+    private const string RestMark = "; options:";
 
-    // Default values are omitted from the setup, so that adding a key does not break existing series.
+    // These two lists, with their defaults, reproduce the rows of earlier releases. They must never change.
     private static readonly (string Key, string Default)[] Properties =
     [
         ("recordcount", ""), ("valuesize", ""), ("valuesizedistribution", "constant"), ("minvaluesize", "32"),
@@ -35,7 +37,17 @@ internal static partial class TrendSetup
         (NetworkText.OptionKey, ""),
     ];
 
-    public static string Of(RunData run)
+    public bool LacksDurability => AttachedDurability().Match(Head).Value == Unknown;
+
+    public string Cell => Head + (Load is null ? "" : $"; {Load}") + (Rest is null ? "" : $"{RestMark} {Rest}");
+
+    /// <summary>The cell as a reader needs it, without the part that only repeats another.</summary>
+    public string Shown => $"{Head}; {Rest ?? Load}".TrimEnd(' ', ';');
+
+    private Dictionary<string, string> Entries => Entry().Matches(Rest ?? "").DistinctBy(entry => entry.Groups["name"].Value)
+        .ToDictionary(entry => entry.Groups["name"].Value, entry => entry.Groups["value"].Value.Trim('"'));
+
+    public static TrendSetup Of(RunData run)
     {
         Manifest m = run.Manifest;
         string rate = m.Load.FixedRate is double offered
@@ -49,53 +61,83 @@ internal static partial class TrendSetup
         string head = string.Create(CultureInfo.InvariantCulture,
             $"{m.Strategy} {m.Nodes}/{m.DataElements} workload {m.Workload} at {rate}/s ")
             + $"{durability} {m.Cluster} {m.NodeBuild}";
-        return $"{head.TrimEnd()}; " + string.Join(' ',
+        string load = string.Join(' ',
             [.. Given(Properties, m.WorkloadProperties), .. Given(Options, m.Options), "faults=" + Faults(run)]);
+        IEnumerable<string>? rest = m.Setup?.ExceptBy(RunSetup.OfCluster, entry => entry.Key)
+            .Select(entry => $"{entry.Key}={Quoted(entry.Value)}");
+        return new TrendSetup(head.TrimEnd(), load, rest is null ? null : string.Join(' ', rest));
+    }
+
+    public static TrendSetup Parse(string cell)
+    {
+        string[] parts = cell.Split(RestMark, 2, StringSplitOptions.TrimEntries);
+        string[] released = parts[0].Split(';', 2, StringSplitOptions.TrimEntries);
+        return new TrendSetup(released[0], released.ElementAtOrDefault(1), parts.ElementAtOrDefault(1));
     }
 
     /// <summary>
     /// Returns the differences between the first two incompatible setups, or null if all are compatible.
     /// </summary>
-    public static (string One, string Other)? Conflict(IEnumerable<string> setups)
+    public static (string One, string Other)? Conflict(IEnumerable<string> cells)
     {
-        List<string> distinct = [.. setups.Select(setup => setup.Trim()).Distinct(StringComparer.Ordinal)];
-        for (int first = 0; first < distinct.Count; first++)
-        {
-            string one = distinct[first];
-            if (distinct.Skip(first + 1).FirstOrDefault(setup => !Match(one, setup)) is { } other)
-            {
-                return (Only(one, other), Only(other, one));
-            }
-        }
-
-        return null;
+        List<TrendSetup> distinct = [.. cells.Distinct().Select(Parse)];
+        IEnumerable<(string, string)?> conflicts =
+            from one in distinct.Index()
+            from other in distinct.Skip(one.Index + 1)
+            where !one.Item.Matches(other)
+            select ((string, string)?)(one.Item.Against(other), other.Against(one.Item));
+        return conflicts.FirstOrDefault();
     }
 
     /// <summary>Returns the first of the setups that say the most.</summary>
-    public static string Fullest(IEnumerable<string> setups) => setups
-        .OrderByDescending(setup => setup.Contains(';', StringComparison.Ordinal)).ThenBy(LacksDurability)
-        .First().Trim();
+    public static TrendSetup Fullest(IEnumerable<TrendSetup> setups) =>
+        setups.MinBy(setup => (setup.Rest is null, setup.Load is null, setup.LacksDurability))!;
 
-    public static bool LacksDurability(string setup) => AttachedDurability().Match(setup).Value == Unknown;
-
-    private static bool Match(string one, string other)
+    private bool Matches(TrendSetup other)
     {
-        if (LacksDurability(one) || LacksDurability(other))
+        if (HeadBeside(other) != other.HeadBeside(this))
         {
-            one = AttachedDurability().Replace(one, Unknown);
-            other = AttachedDurability().Replace(other, Unknown);
+            return false;
         }
 
-        return one == other || one.StartsWith(other + ";", StringComparison.Ordinal)
-            || other.StartsWith(one + ";", StringComparison.Ordinal);
+        if (Rest is not null && other.Rest is not null)
+        {
+            return RunSetup.Differences(Entries, other.Entries).Count == 0;
+        }
+
+        return Load is null || other.Load is null || Load == other.Load;
     }
 
-    /// <summary>
-    /// Returns the part before the semicolon if it differs, or else the details that the other setup lacks.
-    /// </summary>
-    private static string Only(string setup, string other) =>
-        setup.Split(';')[0] is var head && head != other.Split(';')[0] ? head
-        : string.Join(' ', setup.Split(' ').Except(other.Split(' ')).DefaultIfEmpty("defaults"));
+    /// <summary>Returns the head without the words that need not equal those of the other setup.</summary>
+    private string HeadBeside(TrendSetup other)
+    {
+        string head = LacksDurability || other.LacksDurability ? AttachedDurability().Replace(Head, Unknown) : Head;
+
+        // A whole setup has the workload's properties, so the path of its file does not matter.
+        return Rest is null || other.Rest is null ? head : WorkloadName().Replace(head, "");
+    }
+
+    /// <summary>Describes the part of this setup that differs from the other.</summary>
+    private string Against(TrendSetup other)
+    {
+        if (HeadBeside(other) != other.HeadBeside(this))
+        {
+            return $"'{Head}'";
+        }
+
+        if (Rest is not null && other.Rest is not null)
+        {
+            return RunSetup.Describe(Entries, RunSetup.Differences(Entries, other.Entries));
+        }
+
+        return $"'{string.Join(' ', Load!.Split(' ').Except(other.Load!.Split(' ')).DefaultIfEmpty("defaults"))}'";
+    }
+
+    private static string Quoted(string value)
+    {
+        value = TableLayout.Printable(value).Replace('"', '\'');
+        return value.Any(char.IsWhiteSpace) ? $"\"{value}\"" : value;
+    }
 
     private static IEnumerable<string> Given(
         (string Key, string Default)[] keys, IReadOnlyDictionary<string, string> values) =>
@@ -114,4 +156,10 @@ internal static partial class TrendSetup
 
     [GeneratedRegex(@"(?<=/s )\w+(?= attach\b)")]
     private static partial Regex AttachedDurability();
+
+    [GeneratedRegex("(?<= workload ).*(?= at )")]
+    private static partial Regex WorkloadName();
+
+    [GeneratedRegex("""(?<!\S)(?<name>[^\s=]+)=(?<value>"[^"]*"|\S*)""")]
+    private static partial Regex Entry();
 }

@@ -59,8 +59,11 @@ public sealed record WorkloadSpec
     /// <summary>The class named by the <c>workload</c> property, or null for YCSB's CoreWorkload.</summary>
     public string? Class { get; init; }
 
-    /// <summary>The resolved values of all effective properties, sorted ordinally by name, for the manifest.</summary>
+    /// <summary>The resolved values of all supported properties, sorted ordinally by name, for the manifest.</summary>
     public required IReadOnlyList<KeyValuePair<string, string>> Properties { get; init; }
+
+    /// <summary>The properties that differ from their default and have an effect on this workload.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> EffectiveProperties { get; init; } = [];
 
     /// <summary>The number of records after loading. Inserts during the run are numbered from this value.</summary>
     public required long RecordCount { get; init; }

@@ -41,6 +41,9 @@ internal abstract record Flag(string Name, string Help) : INamedOption
 
     protected abstract object? BoxedDefault { get; }
 
+    /// <summary>Returns true if giving this value is the same as omitting the option.</summary>
+    public abstract bool IsDefault(object value);
+
     /// <summary>
     /// Returns the help text followed by the default value. A command-specific default takes precedence.
     /// </summary>
@@ -76,6 +79,10 @@ internal sealed record Flag<T>(string Name, ValueForm<T> Typed, string Help) : F
 
     protected override object? BoxedDefault =>
         Equals(Default, default(T)) || Default is IEnumerable and not string ? null : Default;
+
+    // If only a text describes the default, as for --kill-at, then a zero is a choice like any other.
+    public override bool IsDefault(object value) =>
+        Equals(value, Default) && (DefaultText is null || BoxedDefault is not null);
 }
 
 /// <summary>The unparsed value of an option, with its origin.</summary>

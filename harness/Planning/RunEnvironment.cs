@@ -55,7 +55,7 @@ internal sealed class RunEnvironment(
     /// Returns true for .NET runtime settings such as DOTNET_gcServer. All-uppercase names are mostly SDK paths and are
     /// skipped.
     /// </summary>
-    private static bool IsOfRuntime(string name) =>
+    public static bool IsOfRuntime(string name) =>
         name.StartsWith("DOTNET_", StringComparison.Ordinal)
         && (name.Any(char.IsAsciiLetterLower) || name is "DOTNET_PROCESSOR_COUNT"
             || name.StartsWith("DOTNET_SYSTEM_", StringComparison.Ordinal));

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
-using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
@@ -31,6 +30,8 @@ internal static class RunManifest
             Labels = run.Output.Labels,
             Environment = run.Request.Variables.Current,
             Options = OptionTexts(run, keyPrefix).Concat(OwnOptionTexts(run)).ToDictionary(),
+            Setup = ResolvedSetup.Of(run.Request, run.Store, workload)
+                .ToDictionary(entry => entry.Key, entry => run.Store.NameTunnels(entry.Value)),
             Strategy = run.System.Name,
             SystemFacts = run.System.Facts,
             Nodes = run.Store.Nodes,
@@ -163,10 +164,7 @@ internal static class RunManifest
             yield return new(Reports.NetworkText.OptionKey, network.ToString());
         }
 
-        // Neither the login nor the containers' addresses change what a run measures.
-        var addressMap = run.Store.System.Client.Kind?.Server?.Sentinels?.AddressMap;
-        var ofClient = run.Store.ClientSettings.ExceptBy([.. ClientSecurity.Settings, addressMap], each => each.Key);
-        var pairs = run.Place.NamedSettings.Concat(ofClient).Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
+        var pairs = ResolvedSetup.Texts(run.Place.NamedSettings).Concat(ResolvedSetup.ClientSettingsOf(run.Store));
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {
             yield return new("settings", run.Store.NameTunnels(settings));

@@ -24,20 +24,21 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(areChosen ? cautions : refusals, all, "durability level", r => r.Manifest.Durability);
         RunData[] own = [.. all.Where(r => !r.Manifest.SystemFacts.HidesStored)];
         Differ(refusals, own, "node build", r => BuildWords.Of(r.Manifest.NodeBuild));
-        Differ(areChosen ? cautions : refusals, all, "workload", r => r.Manifest.Workload);
+        if (!HaveOneWorkload(all))
+        {
+            Differ(areChosen ? cautions : refusals, all, "workload", r => r.Manifest.Workload);
+        }
+
         Differ(cautions, all, "offered rate", r => r.Manifest.Load switch
         {
             { FixedRate: { } rate } => Units.Rate(rate),
             { HasStages: true } => r.Manifest.Options.GetValueOrDefault("rate", "stages"),
             _ => "closed loop",
         });
-        Differ(cautions, all, "number of retries", r => r.Manifest.Options.GetValueOrDefault("retries", "0"));
-        Differ(cautions, all, "number of connections", r => RunWords.Connections(r.Manifest));
         Differ(cautions, all, "number of nodes", r =>
             r.Manifest.Nodes.ToString(CultureInfo.InvariantCulture));
         Differ(cautions, [.. all.Where(r => r.Manifest.Attached is not { Tolerance: null })], "tolerance", r =>
             r.Manifest.Tolerance.ToString(CultureInfo.InvariantCulture));
-        Differ(cautions, all, "network", r => NetworkText.Setting(r.Manifest) ?? "local");
         IEnumerable<RunData> local = all.Where(r => r.Summary.Network is not { RoundTrips.Count: > 0 });
         if (NetworkText.UndelayedClients(local.SelectMany(r => r.PlannedFaults)) is { } undelayed)
         {
@@ -59,8 +60,11 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         Differ(cautions, all, "machine", r =>
             string.Join(", ", r.Manifest.Machine.OrderBy(p => p.Key, StringComparer.Ordinal)
             .Where(p => p.Key is "cpu" or "cores" or "host" or "hostname" or "os").Select(p => p.Value)));
-        Differ(cautions, all, "workload properties", r => string.Join(", ", r.Manifest.WorkloadProperties
-            .OrderBy(p => p.Key, StringComparer.Ordinal).Select(p => $"{p.Key}={p.Value}")), name: false);
+        if (!areChosen)
+        {
+            cautions.AddRange(OtherDifferences([.. all.Select(r => r.Manifest)]));
+        }
+
         Seeds(cautions, baseline, candidate);
         return new Comparability(refusals, [.. cautions, .. NotGood(all)]);
     }
@@ -71,16 +75,45 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
         where standing.Look != Look.Good
         select $"{run.Manifest.RunId} is {standing.Word}: {run.Summary.VerdictReason}";
 
-    private static void Differ(
-        List<string> into, RunData[] runs, string what, Func<RunData, string> value, bool name = true)
+    /// <summary>Names each difference between the runs' setups that has no sentence of its own.</summary>
+    private static IEnumerable<string> OtherDifferences(Manifest[] runs)
+    {
+        IReadOnlyList<IReadOnlyDictionary<string, string>> setups = RunSetup.Of(runs);
+        List<string> names = [.. RunSetup.Differences(setups).Except([.. RunSetup.OfCluster, "--rate"])];
+        if (runs.DistinctBy(run => run.Strategy).Count() > 1)
+        {
+            names.Remove(RunSetup.Description);
+        }
+        else
+        {
+            names.AddRange(RunSetup.Differences(setups).Intersect([RunSetup.Code]));
+        }
+
+        foreach (string name in names)
+        {
+            IEnumerable<string> values = runs.Zip(setups, (run, setup) => setup.GetValueOrDefault(name) ?? DefaultOf(run, name));
+            if (values.Distinct().ToList() is { Count: > 1 } distinct)
+            {
+                yield return $"{name} differs: {string.Join(" / ", distinct)}";
+            }
+        }
+    }
+
+    /// <summary>Returns the value that a run used for an entry which its setup omits, if the manifest has it.</summary>
+    private static string DefaultOf(Manifest run, string name) => run.WorkloadProperties.GetValueOrDefault(name)
+        ?? (run.Options.GetValueOrDefault(name.TrimStart('-')) is { Length: > 0 } value ? value : "default");
+
+    /// <summary>Returns true if the runs are known to have the same workload, whatever their files are called.</summary>
+    private static bool HaveOneWorkload(RunData[] runs) => runs.All(run => run.Manifest.Setup is not null)
+        && !RunSetup.Differences([.. runs.Select(run => run.Manifest.Setup!)])
+            .Any(name => runs.Any(run => run.Manifest.WorkloadProperties.ContainsKey(name)));
+
+    private static void Differ(List<string> into, RunData[] runs, string what, Func<RunData, string> value)
     {
         string[] values = [.. runs.Select(value).Distinct(StringComparer.Ordinal)];
         if (values.Length > 1)
         {
-            // Make the verb agree with its subject: "the properties differ", but "the number of nodes differs".
-            bool areMany = what.Split(" of ")[0].EndsWith('s');
-            into.Add($"the {what} differ{(areMany ? "" : "s")}"
-                + (name ? $": {string.Join(" / ", values)}" : ""));
+            into.Add($"the {what} differs: {string.Join(" / ", values)}");
         }
     }
 

@@ -21,7 +21,8 @@ internal sealed class ComparisonModel
         Baseline = [.. left[RoundKind.Main]];
         Candidate = [.. right[RoundKind.Main]];
         Comparability = Comparability.Of(
-            [.. Baseline.Select(f => f.Run)], [.. Candidate.Select(f => f.Run)], areChosen: labels is not null);
+            [.. Baseline.Select(f => f.Run)], [.. Candidate.Select(f => f.Run)],
+            areChosen: labels is not null || rules.IsGate);
         Rules = rules;
         Pairs = Math.Min(Baseline.Count, Candidate.Count);
         (BaselineLabel, CandidateLabel) = labels ?? Labels(baseline, candidate);

@@ -12,17 +12,15 @@ public sealed record RunGroup(string Name, IReadOnlyList<string> Directories);
 /// </summary>
 internal static class CurveLabels
 {
-    /// <summary>The options that either do not change a curve, or are read from the manifest's own fields.</summary>
+    /// <summary>The entries of a setup that may change along a curve, or are read from other fields.</summary>
     private static readonly string[] Ignored =
     [
-        "strategy", "workload", "rate", "clients", "seed", "duration", "warmup", "max-lag", "label", "results",
-        "no-report", "fail-fast", "clean-up", "data-set", "limit", "limits", "max-read-p99", "max-write-p99",
-        "min-goodput", "base-port", "nodes", "durability", "cluster", "records", "value-size", "property", "setting",
-        "client-setting",
+        "--rate", "--clients", "--duration", "--warmup", "--data-set", "--setting", "--client-setting", "insertcount",
+        RunSetup.Store, "--nodes", "--durability", "--cluster",
     ];
 
-    /// <summary>The workload properties that only set a run's length, or follow from another.</summary>
-    private static readonly string[] IgnoredProperties = ["operationcount", "maxexecutiontime", "insertcount"];
+    /// <summary>The options that are not part of a setup, but give runs a curve of their own.</summary>
+    private static readonly string[] OfSubject = [.. RunSetup.Subjects.Except(["--seed", .. Ignored])];
 
     /// <summary>Labels the runs, except those of the special rounds of a comparison or gate.</summary>
     /// <param name="runs">The runs, each with the name of the argument that it came from.</param>
@@ -57,7 +55,8 @@ internal static class CurveLabels
 
     private static Dictionary<string, string> SettingsOf(Manifest m)
     {
-        Dictionary<string, string> settings = new(m.WorkloadProperties.ExceptBy(IgnoredProperties, pair => pair.Key))
+        IEnumerable<KeyValuePair<string, string>> setup = RunSetup.Requested(m).ExceptBy(Ignored, pair => pair.Key);
+        Dictionary<string, string> settings = new(setup.ToDictionary(pair => pair.Key.TrimStart('-'), pair => pair.Value))
         {
             ["system"] = m.Strategy,
             ["description"] = Path.GetFileName(m.Options.GetValueOrDefault("system_file", "")),
@@ -69,9 +68,9 @@ internal static class CurveLabels
             ["cluster"] = m.Cluster,
             ["rate"] = m.Load.IsPaced ? "fixed" : "max",
         };
-        foreach ((string option, IReadOnlyList<string> values) in m.Spec?.ExceptBy(Ignored, pair => pair.Key) ?? [])
+        foreach (string option in OfSubject.Select(name => name.TrimStart('-')))
         {
-            settings[option] = string.Join(' ', values);
+            settings[option] = string.Join(' ', m.Spec?.GetValueOrDefault(option) ?? []);
         }
 
         // These are the settings of the nodes and of the client, including those from a URL.

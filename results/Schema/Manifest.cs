@@ -59,6 +59,10 @@ public sealed record Manifest
 
     public required IReadOnlyDictionary<string, string> Options { get; init; }
 
+    /// <summary>The run's <see cref="RunSetup"/>, without default values. Null for runs made before 0.11.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public IReadOnlyDictionary<string, string>? Setup { get; init; }
+
     /// <summary>
     /// Labels for finding the run. Runs made by commit 2abd54a have at most one, stored as the option <c>label</c>.
     /// Newer runs still store their first label there too.

@@ -18,6 +18,10 @@ internal sealed class PropertyBag(string fileName)
     /// <summary>The resolved value of every property that has been read.</summary>
     public IReadOnlyList<KeyValuePair<string, string>> Resolved => [.. _resolved];
 
+    /// <summary>The resolved properties that differ from their default and have an effect.</summary>
+    public IReadOnlyList<KeyValuePair<string, string>> Effective =>
+        [.. _resolved.Where(property => _changed.Contains(property.Key))];
+
     /// <summary>Sets a property, replacing any earlier value.</summary>
     public void Set(in PropertyLine line) => _lines[line.Name] = line;
 
@@ -37,12 +41,15 @@ internal sealed class PropertyBag(string fileName)
     {
         foreach (var name in names)
         {
-            if (_changed.Contains(name))
+            if (_changed.Remove(name))
             {
                 HasNoEffect(name, why);
             }
         }
     }
+
+    /// <summary>Records that a property has no effect, without a warning.</summary>
+    public void Ignore(string name) => _changed.Remove(name);
 
     /// <summary>Records that a property has no effect, with an optional reason or alternative.</summary>
     public void HasNoEffect(string name, string? why)

@@ -75,6 +75,12 @@ internal sealed class SpecReader(
                 + "remove the line to use YCSB's CoreWorkload");
         }
 
+        if (known is null)
+        {
+            // CoreWorkload has several names.
+            _bag.Ignore("workload");
+        }
+
         return known;
     }
 
@@ -140,7 +146,7 @@ internal sealed class SpecReader(
         };
         ReadFlagsWithoutEffect(length);
         SpecAdvice.Give(spec, _bag);
-        return spec with { Properties = _bag.Resolved };
+        return spec with { Properties = _bag.Resolved, EffectiveProperties = _bag.Effective };
 
         int OfLists(string name, int fallback, int max)
         {
@@ -285,6 +291,9 @@ internal sealed class SpecReader(
                 "dataintegrity=true requires constant-length records, as in YCSB; remove the property, "
                 + "since Testbed always verifies values");
         }
+
+        _bag.Ignore("readallfields");
+        _bag.Ignore("dataintegrity");
     }
 
     private static string Text(long value) => value.ToString(CultureInfo.InvariantCulture);

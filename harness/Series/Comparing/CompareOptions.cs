@@ -167,6 +167,7 @@ internal sealed record CompareOptions
 
         List<IReadOnlyList<RunRequest>> runs =
             [.. cells.Select((_, cell) => sides.Select((_, side) => RunOf(cell, side, null)).ToList())];
+        SweepRules.RequireDistinct(plan, runs);
         var builds = runs.SelectMany(cell => cell).Where(run => run.System.BuiltIn is not null)
             .Select(run => run.Place.NodeProgram).Distinct().ToList();
         foreach (var build in builds.Skip(1).Where(_ => !spec.Get(CompareFlags.Force)))
@@ -191,9 +192,9 @@ internal sealed record CompareOptions
 
     private static IEnumerable<string> IdentityOf(RunRequest run) =>
     [
-        .. run.Output.Arguments, run.System.Source.Expand(), Environment.MachineName,
-        .. run.Thresholds.All.Select(limit => limit.Text),
-        .. run.Data.Workload.Properties.Concat(run.Variables.Current).Select(pair => $"{pair.Key}={pair.Value}"),
+        .. ResolvedSetup.WithSubject(run), run.System.Source.Expand(), Environment.MachineName,
+        .. run.Thresholds.All.Select(limit => limit.Text), DurationText.Format(run.Load.MaxLagNanos),
+        .. run.Variables.Current.Select(pair => $"{pair.Key}={pair.Value}"),
         .. StoreIdentity.FilesOf(run.System, run.Place.NodeProgram, run.Faults.UpgradeTo),
     ];
 

@@ -38,6 +38,11 @@ internal sealed class CompareProgress : IDisposable
                 return earlier;
             }
 
+            if (options.CanGoOn && Resumption.WhyNot(root, options.Cells[0][0]) is { } why)
+            {
+                series.View.Note(why);
+            }
+
             var file = Locked(Path.Combine(series.DirectoryPath, FileName), FileMode.CreateNew);
             var progress = new CompareProgress(file, options.Run.Seed);
             progress.Write($"{hash} {progress.Seed}");

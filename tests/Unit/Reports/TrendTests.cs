@@ -45,18 +45,62 @@ public sealed class TrendTests : IDisposable
     [InlineData("requestdistribution", "latest")]
     [InlineData("connections", "8")]
     [InlineData("tls", "true")]
-    public void Another_load_is_another_setup(string key, string value)
+    public void Another_load_is_another_setup_in_a_run_of_an_earlier_release(string key, string value)
     {
         string file = _temporary.In("trend.csv");
         TrendReport.Add(file, Save(1, 50));
         string other = Save(2, 50, change: m => m with
         {
+            Setup = null,
             Options = new Dictionary<string, string>(m.Options) { [key] = value },
             WorkloadProperties = new Dictionary<string, string>(m.WorkloadProperties) { [key] = value },
         });
 
         Assert.Throws<ResultsException>(() => TrendReport.Add(file, other));
         Assert.Single(CsvRows.Read<TrendRow>(file));
+    }
+
+    [Theory]
+    [InlineData("fieldlength", "6400")]
+    [InlineData("--kill-role", "primary")]
+    [InlineData("--fault", "pause:n1@1s for 2s")]
+    [InlineData("--trigger", "sh -c \"a; b=c\"")]
+    public void A_run_with_another_setup_is_refused_with_the_name_of_the_difference(string name, string value)
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50));
+        Manifest Change(Manifest m) => m with { Setup = new Dictionary<string, string>(m.Setup!) { [name] = value } };
+
+        var refused = Assert.Throws<ResultsException>(() => TrendReport.Add(file, Save(2, 50, change: Change)));
+
+        Assert.Contains($"with the default {name}, but", refused.Message, StringComparison.Ordinal);
+        Assert.Contains($"has {name}={value.Replace('"', '\'')}; choose", refused.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_workload_file_may_move_without_ending_its_trend()
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50, change: m => m with { Workload = "job 1/nightly" }));
+        TrendReport.Add(file, Save(2, 50, change: m => m with { Workload = "job 2/nightly" }));
+
+        Assert.StartsWith("no change in 2 runs", TrendReport.Check(file), StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void A_released_file_goes_on_and_says_what_it_cannot_tell()
+    {
+        string file = _temporary.In("trend.csv");
+        const string released = "ecc 5/3 workload b at 300/s os process jit; readproportion=0.95 faults=none";
+        CsvRows.Write(file, [TrendRow.Create("1970-01-01T00:00:00Z", "c", "old", released, _ => 1)]);
+
+        Assert.Contains("only part of the setup of 1 run", TrendReport.Add(file, Save(2, 50)), StringComparison.Ordinal);
+
+        // The released versions accept a cell that begins with their own and a semicolon.
+        Assert.StartsWith(released + ";", CsvRows.Read<TrendRow>(file)[1].Setup, StringComparison.Ordinal);
+        Assert.Contains("only part of the setup of 1 run", TrendReport.Check(file), StringComparison.Ordinal);
+        string other = Save(3, 50, change: m => m with { Setup = new Dictionary<string, string>() });
+        Assert.Throws<ResultsException>(() => TrendReport.Add(file, other));
     }
 
     [Theory]
@@ -72,7 +116,7 @@ public sealed class TrendTests : IDisposable
         TrendReport.Add(file, Save(2, 50));
 
         Assert.Equal(2, CsvRows.Read<TrendRow>(file).Count());
-        Assert.Contains(row.Setup, TrendReport.Check(file), StringComparison.Ordinal);
+        Assert.Contains("--clients=8", TrendReport.Check(file), StringComparison.Ordinal);
         Assert.Throws<ResultsException>(() => TrendReport.Add(file, Save(3, 50, strategy: "raft")));
     }
 
@@ -275,7 +319,8 @@ public sealed class TrendTests : IDisposable
         }.Build();
         DateTimeOffset time = DateTimeOffset.UnixEpoch.AddDays(day);
         RunDirectory directory = RunDirectory.Create(_temporary.In("runs"), time, strategy, "b", "none");
-        directory.Write((change?.Invoke(run.Manifest) ?? run.Manifest) with
+        Manifest manifest = run.Manifest with { Setup = new Dictionary<string, string> { ["--clients"] = "8" } };
+        directory.Write((change?.Invoke(manifest) ?? manifest) with
         {
             RunId = directory.RunId,
             StartedUtc = time.ToString("yyyy-MM-dd'T'HH:mm:ss.fff'Z'", System.Globalization.CultureInfo.InvariantCulture),

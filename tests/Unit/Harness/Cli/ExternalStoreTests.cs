@@ -14,7 +14,7 @@ public sealed class ExternalStoreTests : IDisposable
     private const string Kubernetes = "--cluster kubernetes --node-image i";
 
     /// <summary>A value for each option, and what it needs beside it. A new option needs its row.</summary>
-    private static readonly Dictionary<string, (string Value, string Beside)> Samples = new()
+    internal static readonly Dictionary<string, (string Value, string Beside)> Samples = new()
     {
         ["--setting"] = ("snapshot-count=5", ""), ["--client-setting"] = ("user=u", ""),
         ["--property-file"] = ("properties", ""),

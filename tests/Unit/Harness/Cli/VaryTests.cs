@@ -274,6 +274,53 @@ public sealed class VaryTests : IDisposable
         await CompareAsync(changed == "option" ? [.. words, "--clients", "3"] : words);
 
         Assert.Equal(5 + 12, _made.Count);
+        var reason = changed switch
+        {
+            "option" => "the default --clients, and this command has --clients=3",
+            "workload" => "recordcount=5, and this command has recordcount=6",
+            _ => "its builds",
+        };
+        Assert.Single(_view.Notes, note => note.Contains(reason, StringComparison.Ordinal));
+    }
+
+    [Fact]
+    public async Task An_option_that_cannot_shape_a_result_does_not_prevent_resuming()
+    {
+        await InterruptedAsync(Grid);
+        await CompareAsync([.. Grid, "--label", "again", "--clients", "64"]);
+
+        Assert.Equal(13, _made.Count);
+    }
+
+    [Theory]
+    [InlineData("p.zipfianconstant=0.5,1.2", "no effect")]
+    [InlineData("p.threadcount=1,8", "--clients")]
+    [InlineData("p.target=100,200", "--rate")]
+    [InlineData("p.hotspotdatafraction=0.1,0.3", "requestdistribution=hotspot")]
+    [InlineData("p.maxscanlength=10,20", "no scans")]
+    [InlineData("p.dataintegrity=true,false", "true and false")]
+    [InlineData("clients=8,64,none", "64 and none")]
+    [InlineData("workload=a,workloada", "a and workloada")]
+    [InlineData("label=x,y", "x and y")]
+    public async Task Values_that_give_the_same_setup_are_refused_before_any_run(string variation, string why)
+    {
+        Assert.Equal(ExitCodes.Usage, await _cli.Run("compare", "--vary", "rate=1,2", "--vary", variation));
+
+        Assert.Contains("give the same setup", Assert.Single(_cli.ErrorLines), StringComparison.Ordinal);
+        Assert.Contains(why, _cli.Error, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--vary seed=1,2")]
+    [InlineData("--systems raft,ecc --vary reads=index,lease")]
+    [InlineData("--systems raft --vary node-program=old,new --force")]
+    [InlineData("--vary nodes=redis://a:1,redis://b:1")]
+    [InlineData("--vary p.requestdistribution=zipfian,hotspot --vary p.hotspotdatafraction=0.1,0.3")]
+    public async Task Values_may_differ_only_in_their_subject_or_for_some_of_the_runs(string typed)
+    {
+        Array.ForEach(["old", "new"], name => File.WriteAllText(Path.Combine(_cli.DirectoryPath, name), ""));
+
+        Assert.NotEmpty((await OptionsAsync(typed.Split(' '))).Cells);
     }
 
     [Theory]
@@ -347,7 +394,10 @@ public sealed class VaryTests : IDisposable
         }.Build();
         var directory = RunDirectory.Create(
             Results, DateTimeOffset.UnixEpoch, options.System.Name, "b", "none");
-        directory.Write(run.Manifest with { RunId = directory.RunId, Seed = options.Seed });
+        directory.Write(run.Manifest with
+        {
+            RunId = directory.RunId, Seed = options.Seed, Setup = ResolvedSetup.Of(options),
+        });
         directory.Write(run.Summary with { ExitCode = exitCode });
         run = RunData.Load(directory.FullPath);
         return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
@@ -356,6 +406,8 @@ public sealed class VaryTests : IDisposable
     private sealed class View : IRunView
     {
         public string Text { get; private set; } = "";
+
+        public List<string> Notes { get; } = [];
 
         public void Done(string summary, string? path, string? line = null) => Text = summary;
 
@@ -371,9 +423,7 @@ public sealed class VaryTests : IDisposable
         {
         }
 
-        public void Note(string text)
-        {
-        }
+        public void Note(string text) => Notes.Add(text);
 
         public ValueTask DisposeAsync() => ValueTask.CompletedTask;
     }
