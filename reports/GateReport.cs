@@ -7,7 +7,8 @@ namespace Testbed.Reports;
 public static class GateReport
 {
     /// <summary>Returns the gate's conclusion as a single unwrapped line.</summary>
-    public static string Headline(GateFindings gate) => TableLayout.Printable(GateHeadline.WithCause(gate));
+    public static string Headline(GateFindings gate) =>
+        TableLayout.Printable($"{GateHeadline.WithCause(gate)}{(gate.Remarks.Any() ? ". " : "")}{string.Join(' ', gate.Remarks)}");
 
     /// <summary>
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, if there were runs, the comparison page. Returns

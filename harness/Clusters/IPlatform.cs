@@ -8,6 +8,10 @@ internal interface IPlatform
 {
     internal INodeHost CreateHost(ClusterOptions options);
 
-    /// <summary>Downloads an image unless it is present. Throws <see cref="ClusterStartException"/>.</summary>
-    internal Task PullAsync(string image, Action<string> progress, CancellationToken cancel) => Task.CompletedTask;
+    /// <summary>
+    /// Downloads an image unless it is present. Returns its ID, or null if the platform keeps no images. Throws
+    /// <see cref="ClusterStartException"/>.
+    /// </summary>
+    internal Task<string?> PullAsync(string image, Action<string> progress, CancellationToken cancel) =>
+        Task.FromResult<string?>(null);
 }

@@ -8,9 +8,10 @@ internal sealed class DockerPlatform : IPlatform
 {
     INodeHost IPlatform.CreateHost(ClusterOptions options) => new DockerHost(options);
 
-    async Task IPlatform.PullAsync(string image, Action<string> progress, CancellationToken cancel)
+    async Task<string?> IPlatform.PullAsync(string image, Action<string> progress, CancellationToken cancel)
     {
         using var engine = await Engine.ConnectAsync(cancel);
-        await new ImagePull(image, progress).EnsureAsync(engine, cancel);
+        var name = await new ImagePull(image, progress).EnsureAsync(engine, cancel);
+        return (await Engine.CallAsync(c => engine.Client.Images.InspectImageAsync(name, c))).ID;
     }
 }

@@ -16,12 +16,14 @@ internal sealed record SeriesHost(IRunView View, CancellationToken Cancel)
     {
         foreach (var run in runs)
         {
-            if (run.System.Launcher.PullsImage && run.Place.Platform is { } platform)
-            {
-                await platform.PullAsync(run.Place.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel);
-            }
+            await PullImageAsync(run);
         }
     }
+
+    /// <summary>Returns the ID of the run's image, or null if the run pulls none.</summary>
+    public async Task<string?> PullImageAsync(RunRequest run) =>
+        run.System.Launcher.PullsImage && run.Place.Platform is { } platform
+            ? await platform.PullAsync(run.Place.NodeImage ?? run.System.Launcher.Image!, View.Note, Cancel) : null;
 
     public async Task<IReadOnlyList<FinishedRun>> MakeInOrderAsync(params IReadOnlyList<RunRequest> runs)
     {

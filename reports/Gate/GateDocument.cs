@@ -19,7 +19,7 @@ internal static class GateDocument
 
     public static Document Of(GateFindings gate) => new("Performance gate", GateHeadline.Sentence(gate))
     {
-        Remarks = [.. Explanations(gate)],
+        Remarks = [.. Explanations(gate), .. gate.Remarks],
         Blocks =
         [
             Coverage(gate),

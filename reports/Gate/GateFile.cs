@@ -12,6 +12,9 @@ internal sealed record GateFile
     /// <summary>The verdict as a sentence.</summary>
     public required string Sentence { get; init; }
 
+    /// <inheritdoc cref="GateFindings.Remarks"/>
+    public required IReadOnlyList<string> Remarks { get; init; }
+
     public required GateCoverage Coverage { get; init; }
 
     public required string Store { get; init; }
@@ -55,7 +58,7 @@ internal sealed record GateFile
     public static GateFile Of(GateFindings gate) => new()
     {
         Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateHeadline.WithCause(gate),
-        Coverage = GateCoverage.From(gate),
+        Remarks = [.. gate.Remarks], Coverage = GateCoverage.From(gate),
         Store = gate.Store, Baseline = gate.Baseline, Candidate = gate.Candidate, Counters = gate.Costs,
         NotCounted = gate.NotCounted, Pairs = gate.Series.Pairs, VoidRuns = gate.VoidRuns,
         DisturbedRuns = gate.Series.Runs.Count(run => run.IsDisturbed),

@@ -13,6 +13,15 @@ public sealed record GateBuild(string Name, string Program, string Kind)
     /// <summary>The version or commit that the program reported, or null if it reported neither.</summary>
     public string? Version { get; init; }
 
+    /// <summary>
+    /// The commit that was built, with the suffix <c>.changed</c> if the work tree differs from it. Null if the user
+    /// gave a program or an image.
+    /// </summary>
+    public string? Commit { get; init; }
+
+    /// <summary>The SHA-256 of the program or the ID of the image. Null if nothing was built.</summary>
+    public string? Digest { get; init; }
+
     /// <summary>True if the program is deleted when the gate finishes.</summary>
     [JsonIgnore]
     public bool IsTemporary { get; init; }
@@ -71,6 +80,23 @@ public sealed record GateFindings
         return version is null ? this
             : isBaseline ? this with { Baseline = Baseline with { Version = version } }
             : this with { Candidate = Candidate with { Version = version } };
+    }
+
+    /// <summary>Sentences on the two builds, without which the verdict could be misread.</summary>
+    internal IEnumerable<string> Remarks
+    {
+        get
+        {
+            if (Baseline.Digest is null || Baseline.Digest != Candidate.Digest)
+            {
+                yield break;
+            }
+
+            bool areSourcesKnown = Baseline.Commit is not null && Candidate.Commit is not null;
+            yield return areSourcesKnown && Baseline.Commit != Candidate.Commit
+                ? "Different sources gave the same program. Unless it loads the changed code from its own checkout, both sides ran one build."
+                : "The baseline and the candidate are the same program.";
+        }
     }
 
     internal IReadOnlyList<MetricOutcome> Deciding => Series.Deciding;

@@ -13,10 +13,10 @@ internal abstract class Builds : IAsyncDisposable
     public static bool IsToBeBuilt(string? side) => side?.StartsWith(OfGit, StringComparison.OrdinalIgnoreCase) ?? true;
 
     /// <summary>
-    /// Returns the names of the baseline and the candidate if their node source code is identical, in which case there
+    /// Returns the baseline and the candidate, unbuilt, if their node source code is identical, in which case there
     /// is nothing to compare. Returns null if the code differs or either one is a prebuilt program.
     /// </summary>
-    public async Task<(string Baseline, string Candidate)?> FindSameAsync(
+    public async Task<(GateBuild Baseline, GateBuild Candidate)?> FindSameAsync(
         string baseline, string? candidate, CancellationToken cancel)
     {
         if (!IsToBeBuilt(baseline) || !IsToBeBuilt(candidate))
@@ -25,10 +25,9 @@ internal abstract class Builds : IAsyncDisposable
         }
 
         var tree = await TreeAsync(cancel);
-        var one = await SourceAsync(tree, baseline, cancel);
-        var other = await SourceAsync(tree, candidate, cancel);
-        return await tree.HasSameNodesAsync(one.Commit, other.Commit, cancel)
-            ? (one.Name, other.Name) : null;
+        var sources = await SourcesAsync(tree, baseline, candidate, cancel);
+        return await tree.HasSameNodesAsync(sources[0].Commit, sources[1].Commit, cancel)
+            ? (sources[0].AsBuild("", ""), sources[1].AsBuild("", "")) : null;
     }
 
     public async Task<(GateBuild Baseline, GateBuild Candidate)> FindAsync(
@@ -43,12 +42,7 @@ internal abstract class Builds : IAsyncDisposable
 
         // Resolve both git references before starting the first build, which may take minutes.
         var tree = await TreeAsync(cancel);
-        List<Source> sources = [];
-        foreach (var side in sides.Where(IsToBeBuilt))
-        {
-            sources.Add(await SourceAsync(tree, side, cancel));
-        }
-
+        var sources = await SourcesAsync(tree, baseline, candidate, cancel);
         var built = await BuildAsync(tree, sources, given.FirstOrDefault(), cancel);
         return (IsToBeBuilt(baseline) ? built[0] : given[0], IsToBeBuilt(candidate) ? built[^1] : given[0]);
     }
@@ -66,11 +60,41 @@ internal abstract class Builds : IAsyncDisposable
     protected abstract Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel);
 
-    private static async Task<Source> SourceAsync(SourceTree tree, string? side, CancellationToken cancel)
+    /// <summary>Resolves the sides that are to be built, baseline first.</summary>
+    private static async Task<List<Source>> SourcesAsync(
+        SourceTree tree, string baseline, string? candidate, CancellationToken cancel)
     {
-        var commit = await (side is null ? tree.SnapshotAsync(cancel) : tree.CommitAsync(side[OfGit.Length..], cancel));
-        return new Source($"{side ?? "the work tree"} ({commit[..7]})", commit);
+        List<Source> sources = [];
+        foreach (var side in new[] { baseline, candidate }.Where(IsToBeBuilt))
+        {
+            sources.Add(await SourceAsync(tree, side, cancel));
+        }
+
+        return sources;
     }
 
-    protected sealed record Source(string Name, string Commit);
+    private static async Task<Source> SourceAsync(SourceTree tree, string? side, CancellationToken cancel)
+    {
+        if (side is not null)
+        {
+            var commit = await tree.CommitAsync(side[OfGit.Length..], cancel);
+            return new Source($"{side} ({commit[..7]})", commit);
+        }
+
+        // The snapshot of a changed work tree is on no branch, so the user knows it only by its parent.
+        var head = await tree.CommitAsync("HEAD", cancel);
+        var snapshot = await tree.SnapshotAsync(cancel);
+        return snapshot == head ? new Source($"the work tree ({head[..7]})", head)
+            : new Source($"the work tree ({head[..7]} with changes)", snapshot) { ShownCommit = head + ".changed" };
+    }
+
+    protected sealed record Source(string Name, string Commit)
+    {
+        public string ShownCommit { get; init; } = Commit;
+
+        public GateBuild AsBuild(string program, string kind) => new(Name, program, kind)
+        {
+            Commit = ShownCommit, Digest = program.Length == 0 ? null : ProgramFiles.DigestOf(program),
+        };
+    }
 }

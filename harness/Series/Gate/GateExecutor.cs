@@ -56,8 +56,8 @@ internal static class GateExecutor
     /// Returns a passing result for identical node sources. Both sides use the same harness, so nothing else can
     /// differ.
     /// </summary>
-    private static GateFindings Same(GateOptions options, string baseline, string candidate) =>
-        Begin(options, new GateBuild(baseline, "", ""), new GateBuild(candidate, "", "")) with
+    private static GateFindings Same(GateOptions options, GateBuild baseline, GateBuild candidate) =>
+        Begin(options, baseline, candidate) with
         {
             Reason = "the nodes' source files are unchanged, and harness changes affect both sides equally",
             NotCounted = "nothing was built",
@@ -102,7 +102,8 @@ internal static class GateExecutor
             NodeBuild.RequireSameKind(baseline.Program, candidate.Program);
         }
 
-        await series.Host.PullImagesAsync([options.RunOf(baseline), options.RunOf(candidate)]);
+        baseline = baseline with { Digest = baseline.Digest ?? await DigestAsync(baseline) };
+        candidate = candidate with { Digest = candidate.Digest ?? await DigestAsync(candidate) };
         series.StartBudget(options.BudgetNanos);
         var findings = Begin(options, baseline, candidate);
         findings = options.Run.System.BuiltIn is not null ? await CountAsync(findings, options, series)
@@ -112,7 +113,22 @@ internal static class GateExecutor
             findings = await new GateRuns(options, findings, series).MakeAsync();
         }
 
-        return findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
+        findings = findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
+
+        // Another job on this machine may have built to the same path or tag. A wrong answer stands regardless.
+        foreach (var (build, side) in new[] { baseline, candidate }.Zip(GateOptions.Sides))
+        {
+            if (findings.Verdict != GateVerdict.Invalid && await DigestAsync(build) != build.Digest)
+            {
+                var reason = $"the {side}, {build.Name}, was replaced while the gate ran; give the gate a copy of its own";
+                return findings with { Verdict = GateVerdict.Void, Reason = reason, Cause = null };
+            }
+        }
+
+        return findings;
+
+        async Task<string?> DigestAsync(GateBuild build) =>
+            await series.Host.PullImageAsync(options.RunOf(build)) ?? ProgramFiles.DigestOf(build.Program);
     }
 
     /// <summary>

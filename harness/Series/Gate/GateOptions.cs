@@ -214,7 +214,7 @@ internal static class GateFlags
         new("--candidate", Baseline.Typed, "Node program or image to test.") { DefaultText = "built from the work tree" };
 
     public static readonly Flag<bool> Force =
-        new("--force", Forms.Switch, "Compares builds even if they were compiled differently, or share a changed file through {here}.");
+        new("--force", Forms.Switch, "Compares builds even if they were compiled differently, or share a file that a commit or a build changes.");
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(),

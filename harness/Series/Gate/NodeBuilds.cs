@@ -45,7 +45,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         while (built.Count < sources.Count)
         {
             var build = await BuildAsync(
-                tree, sources[built.Count].Name, sources[isSame ? 0 : built.Count].Commit, kind,
+                tree, sources[built.Count] with { Commit = sources[isSame ? 0 : built.Count].Commit }, kind,
                 mustWork: kind != ProgramBuild.Aot || given is not null, cancel);
             (built, kind) = build is null ? ([], ProgramBuild.Jit) : ((List<GateBuild>)[.. built, build], kind);
         }
@@ -57,7 +57,8 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
     {
         var path = Path.GetFullPath(text, directory);
         path = Directory.Exists(path) ? Path.Combine(path, OwnPlatform.ProgramFile(ProgramName)) : path;
-        return File.Exists(path) ? new GateBuild(text, path, NodeBuild.Kind(path))
+        return File.Exists(path)
+            ? new GateBuild(text, path, NodeBuild.Kind(path)) { Digest = ProgramFiles.DigestOf(path) }
             : throw new UsageException(
                 $"cannot find the node program {path}; specify an existing path, or git:REF to build a commit");
     }
@@ -66,14 +67,15 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
     /// Builds a commit or takes it from the cache. Returns null if Native AOT failed and a fallback is allowed.
     /// </summary>
     private async Task<GateBuild?> BuildAsync(
-        SourceTree tree, string name, string commit, string kind, bool mustWork, CancellationToken cancel)
+        SourceTree tree, Source side, string kind, bool mustWork, CancellationToken cancel)
     {
+        var (name, commit) = side;
         var kept = Path.Combine(cache, $"{commit}-{OwnPlatform.Name}-{kind}");
         var program = Path.Combine(kept, OwnPlatform.ProgramFile(ProgramName));
         CachedDirectories.Use(kept);
         if (File.Exists(program))
         {
-            return new GateBuild(name, program, kind);
+            return side.AsBuild(program, kind);
         }
 
         note($"building the nodes of {name}"
@@ -119,7 +121,7 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
 
             CachedDirectories.Trim(cache, _ => true, KeptBuilds, LongestGate);
 
-            return new GateBuild(name, program, kind);
+            return side.AsBuild(program, kind);
         }
         finally
         {

@@ -18,7 +18,7 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
 {
     private readonly List<(SourceTree Tree, string Path)> _checkouts = [];
 
-    /// <summary>Whether to proceed even if a file shared by both builds differs between the two commits.</summary>
+    /// <summary>Whether to proceed even if a file that both sides share is changed by a commit or a build.</summary>
     public bool Force { get; init; }
 
     /// <summary>True if both sides are the names of images.</summary>
@@ -66,8 +66,16 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
     protected override Task<SourceTree> TreeAsync(CancellationToken cancel) =>
         SourceTree.OfStoreAsync([system.Here, directory], cancel);
 
-    protected override GateBuild Existing(string text) =>
-        new(text, AreImages ? text : ProgramAt(system, text, directory), "");
+    protected override GateBuild Existing(string text)
+    {
+        if (AreImages)
+        {
+            return new GateBuild(text, text, "");
+        }
+
+        var program = ProgramAt(system, text, directory);
+        return new GateBuild(text, program, "") { Digest = ProgramFiles.DigestOf(program) };
+    }
 
     protected override async Task<IReadOnlyList<GateBuild>> BuildAsync(
         SourceTree tree, IReadOnlyList<Source> sources, GateBuild? given, CancellationToken cancel)
@@ -77,27 +85,22 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
             await RequireSameSharedFilesAsync(tree, baseline, candidate, cancel);
         }
 
-        List<GateBuild> built = [];
-        foreach (var (name, commit) in sources)
+        // The first side is either given or built first. In both cases exactly one build follows it.
+        var first = given ?? await BuildAsync(tree, sources[0], cancel);
+        var checkout = given is null ? _checkouts[^1].Path : null;
+        var files = await ProgramFiles.RecordAsync(first.Program, checkout, cancel);
+        var second = await BuildAsync(tree, sources[^1], cancel);
+        if (await files.FindReplacedAsync(cancel) is { } replaced)
         {
-            note($"building {name}");
-
-            // Avoid the user's cache directory: the nodes may run as another user who cannot access it.
-            var checkout = Path.Combine(Path.GetTempPath(), $"testbed-build-{Guid.NewGuid():N}");
-            _checkouts.Add((tree, checkout));
-            await tree.CheckOutAsync(commit, checkout, cancel);
-            await tree.FillSubmodulesAsync(checkout, note, cancel);
-            var log = Path.Combine(gate, $"build-{commit[..7]}.log");
-            if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
-            {
-                throw new UsageException(TableLayout.Printable(system.Secrets.Redactor.Redact($"{name} cannot be built: {why}")));
-            }
-
-            var program = ProgramAt(system, system.Build!.Program, checkout);
-            built.Add(new GateBuild(name, program, "") { IsTemporary = true });
+            var isProgram = ProgramFiles.DigestOf(first.Program) != first.Digest;
+            var what = checkout is null ? replaced : replaced.Replace(checkout + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
+            UsageException.ThrowIf(isProgram || !Force, TableLayout.Printable(
+                $"building {second.Name} replaced {what}, which is also part of {first.Name}, so both sides would run the same "
+                + "build; let build.command keep its output in its own checkout, for example by copying it there with cp -RL"
+                + (isProgram ? "" : ", or ignore the change with --force")));
         }
 
-        return built;
+        return given is null ? [first, second] : [second];
     }
 
     [GeneratedRegex("""\{here\}[^\s"':;,]*""")]
@@ -105,6 +108,25 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
 
     [GeneratedRegex(@"\{\w+\}")]
     private static partial Regex Placeholder();
+
+    private async Task<GateBuild> BuildAsync(SourceTree tree, Source source, CancellationToken cancel)
+    {
+        var (name, commit) = source;
+        note($"building {name}");
+
+        // Avoid the user's cache directory: the nodes may run as another user who cannot access it.
+        var checkout = Path.Combine(Path.GetTempPath(), $"testbed-build-{Guid.NewGuid():N}");
+        _checkouts.Add((tree, checkout));
+        await tree.CheckOutAsync(commit, checkout, cancel);
+        await tree.FillSubmodulesAsync(checkout, note, cancel);
+        var log = Path.Combine(gate, $"build-{commit[..7]}.log");
+        if (await WhyNotBuiltAsync(checkout, log, cancel) is { } why)
+        {
+            throw new UsageException(TableLayout.Printable(system.Secrets.Redactor.Redact($"{name} cannot be built: {why}")));
+        }
+
+        return source.AsBuild(ProgramAt(system, system.Build!.Program, checkout), "") with { IsTemporary = true };
+    }
 
     private async Task RequireSameSharedFilesAsync(SourceTree tree, Source one, Source other, CancellationToken cancel)
     {

@@ -48,9 +48,9 @@ public sealed class SourceTreeTests : IDisposable
         var builds = new NodeBuilds(root, _temporary.In("cache"), _ => { });
 
         var same = (await builds.FindSameAsync("git:HEAD^1", null, Cancel))!.Value;
-        Assert.Matches(@"^git:HEAD\^1 \([0-9a-f]{7}\)$", same.Baseline);
-        Assert.Matches(@"^the work tree \([0-9a-f]{7}\)$", same.Candidate);
-        Assert.NotEqual(same.Baseline[^8..], same.Candidate[^8..]);
+        Assert.Matches(@"^git:HEAD\^1 \([0-9a-f]{7}\)$", same.Baseline.Name);
+        Assert.Matches(@"^the work tree \([0-9a-f]{7}\)$", same.Candidate.Name);
+        Assert.NotEqual(same.Baseline.Commit, same.Candidate.Commit);
 
         Assert.Null(await builds.FindSameAsync("git:HEAD", "some/testbed-node", Cancel));
         File.WriteAllText(Path.Combine(root, "nodes", "New.cs"), "// not added yet");

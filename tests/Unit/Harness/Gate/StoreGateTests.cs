@@ -10,7 +10,7 @@ using Testbed.Tests.Unit.Cli;
 namespace Testbed.Tests.Unit.Gates;
 
 /// <summary>Gates of an external store: how they are asked for, and what they build.</summary>
-public sealed class StoreGateTests : IDisposable
+public sealed partial class StoreGateTests : IDisposable
 {
     private const string Build = """ "build": { "command": ["sh", "make.sh"], "program": "out/store" }, """;
 

@@ -1,0 +1,141 @@
+using System.Text.Json.Nodes;
+using Testbed.Harness;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Series.Gate;
+using Testbed.Tests.Unit.Results;
+using Testbed.Tests.Unit.Series;
+
+namespace Testbed.Tests.Unit.Gates;
+
+// The two sides of a gate are the builds that its result names.
+public sealed partial class StoreGateTests
+{
+    private const string Runnable = "chmod +x out/store";
+
+    [Theory]
+    [Slow]
+    [InlineData("cp version $S/store; ln -s $S out", "out/store", false)]
+    [InlineData("cp version $S/store; mkdir out; ln -s $S/store out/store", "out/store", false)]
+    [InlineData("cp version $S/real; mkdir -p $S/bin; ln -sf ../real $S/bin/store; ln -s $S/bin out", "out/store", false)]
+    [InlineData("cat version > $S/store; mkdir out; ln $S/store out/store", "out/store", false)]
+    [InlineData("cp version $S/v$(cat version); ln -sf $S/v$(cat version) $S/last; mkdir out; ln -s $S/last out/store", "out/store", false)]
+    [InlineData("cp version $S/code.so; mkdir out; echo > out/store; ln -s $S lib; ln -s .. $S/up; ln -s . self", "lib/code.so", true)]
+    [InlineData("cp version $S/real; mkdir out; printf '#!/bin/sh\\nexec %s\\n' $S/real > out/store", "/real", true)]
+    [InlineData("printf '#!/bin/sh\\necho mine:latest %s\\n' $(cat version) > $S/id; test -e $S/docker || printf '#!/bin/sh\\nsh %s\\n' $S/id > $S/docker; "
+        + "chmod +x $S/docker; mkdir out; printf '#!/bin/sh\\n%s run -i mine\\n' $S/docker > out/store", "the image mine:latest", true)]
+    public async Task A_build_that_replaces_a_part_of_the_other_side_is_refused(string script, string part, bool canBeForced)
+    {
+        using var shared = new ScratchDirectory();
+        var store = await RepositoryAsync();
+        await CommitAsync("make.sh", $"S={shared.FullPath}; {script}; {Runnable}");
+        Write("version", "22");
+        await using var builds = BuildsOf(store);
+
+        var refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", null, Cancel));
+
+        Assert.Contains($"{part}, which is also part of git:HEAD", refusal.Message, StringComparison.Ordinal);
+        await using var forced = new StoreBuilds(store.File, _cli.DirectoryPath, shared.In("gate"), _ => { }) { Force = true };
+        Assert.Equal(canBeForced, await Record.ExceptionAsync(() => forced.FindAsync("git:HEAD", null, Cancel)) is null);
+    }
+
+    [Theory]
+    [Slow]
+    [InlineData("cp version $S/store; mkdir out; cp -RL $S/store out")]
+    [InlineData("mkdir $S/$(cat version); cp version $S/$(cat version)/store; ln -s $S/$(cat version) out")]
+    [InlineData("touch $S/cached-$(cat version); ln -s $S cache; ln -s missing broken; mkfifo pipe; mkdir out; cp version out/store")]
+    public async Task Builds_may_share_a_directory_if_each_keeps_its_own_output(string script)
+    {
+        using var shared = new ScratchDirectory();
+        var store = await RepositoryAsync();
+        await CommitAsync("make.sh", $"S={shared.FullPath}; {script}; {Runnable}");
+        Write("version", "2");
+        await using var builds = BuildsOf(store);
+
+        var (baseline, candidate) = await builds.FindAsync("git:HEAD", null, Cancel);
+
+        Assert.Equal(["1", "2"], new[] { baseline, candidate }.Select(side => File.ReadAllText(side.Program)));
+    }
+
+    [Fact]
+    [Slow]
+    public async Task A_build_that_overwrites_the_given_baseline_is_refused()
+    {
+        using var shared = new ScratchDirectory();
+        var store = await RepositoryAsync();
+        Write("make.sh", $"mkdir out; cp version out/store; {Runnable}; cp out/store {shared.FullPath}");
+        await using var builds = BuildsOf(store);
+        await builds.FindAsync("git:HEAD", null, Cancel);
+        Write("version", "2");
+
+        await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync(shared.In("store"), null, Cancel));
+    }
+
+    [Theory]
+    [Slow]
+    [InlineData("echo fixed", true)]
+    [InlineData("cat version", false)]
+    public async Task The_result_names_both_commits_and_says_if_they_gave_one_program(string content, bool isSame)
+    {
+        _ = await RepositoryAsync();
+        var head = await CommitAsync("make.sh", $"mkdir out; {content} > out/store; {Runnable}");
+        Write("version", "2");
+        using var runs = new FakeRuns();
+
+        var (_, result) = await GateAsync(runs, "--baseline", "git:HEAD");
+
+        Assert.Equal([head, head + ".changed"], GateOptions.Sides.Select(side => (string?)result[side]!["commit"]));
+        Assert.Contains($"the work tree ({head[..7]} with changes)", runs.Output, StringComparison.Ordinal);
+        Assert.Equal(isSame, runs.Output.Split("\n\n")[0].Contains("gave the same program", StringComparison.Ordinal));
+        Assert.Equal(isSame ? 1 : 0, result["remarks"]!.AsArray().Count);
+    }
+
+    [Fact]
+    [Slow]
+    public async Task A_program_that_is_replaced_during_the_runs_voids_the_gate()
+    {
+        _ = await RepositoryAsync();
+        using var runs = new FakeRuns();
+        runs.Change = summary =>
+        {
+            Write("make.sh", "rebuilt by another job");
+            return summary;
+        };
+        await GitAsync("update-index", "--chmod=+x", "make.sh");
+        await GitAsync("checkout", "make.sh");
+
+        var (exitCode, result) = await GateAsync(runs, "--baseline", "make.sh", "--candidate", "git:HEAD");
+
+        Assert.Equal(ExitCodes.Void, exitCode);
+        Assert.Contains("make.sh, was replaced", (string?)result["sentence"], StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void Two_builds_of_a_managed_program_differ_by_their_libraries()
+    {
+        foreach (var side in GateOptions.Sides)
+        {
+            Write($"{side}/My.Store", "the launcher");
+            Write($"{side}/My.Store.dll", "");
+            Write($"{side}/Engine.dll", side);
+        }
+
+        Assert.NotEqual(ProgramFiles.DigestOf(In("baseline/My.Store")), ProgramFiles.DigestOf(In("candidate/My.Store")));
+    }
+
+    private async Task<(int ExitCode, JsonNode Result)> GateAsync(FakeRuns runs, params string[] sides)
+    {
+        string[] words = [.. sides.Select(word => File.Exists(In(word)) ? In(word) : word)];
+        Assert.Equal(0, await _cli.Run(["gate", "--system", "mine.json", "--budget=1s", "--results", runs.Root, .. words]));
+        var exitCode = await GateExecutor.ExecuteAsync(_cli.Gate! with { SummaryFile = null }, runs.Host(_ => []));
+        var file = Assert.Single(Directory.GetFiles(runs.Root, "gate.json", SearchOption.AllDirectories));
+        return (exitCode, JsonNode.Parse(File.ReadAllText(file))!);
+    }
+
+    private async Task<string> CommitAsync(string file, string text)
+    {
+        Write(file, text);
+        await GitAsync("add", "--all");
+        await GitAsync("-c", "user.name=t", "-c", "user.email=t", "commit", "-q", "-m", "change");
+        return (await GitAsync("rev-parse", "HEAD")).Trim();
+    }
+}
