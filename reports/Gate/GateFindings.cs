@@ -22,6 +22,10 @@ public sealed record GateBuild(string Name, string Program, string Kind)
     /// <summary>The SHA-256 of the program or the ID of the image. Null if nothing was built.</summary>
     public string? Digest { get; init; }
 
+    /// <summary>Says how the baseline's commit relates to the candidate's, or is null if it is an ancestor.</summary>
+    [JsonIgnore]
+    public string? Remark { get; init; }
+
     /// <summary>True if the program is deleted when the gate finishes.</summary>
     [JsonIgnore]
     public bool IsTemporary { get; init; }
@@ -87,6 +91,11 @@ public sealed record GateFindings
     {
         get
         {
+            if (Baseline.Remark is { } ancestry)
+            {
+                yield return ancestry;
+            }
+
             if (Baseline.Digest is null || Baseline.Digest != Candidate.Digest)
             {
                 yield break;

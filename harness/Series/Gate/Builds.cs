@@ -70,7 +70,48 @@ internal abstract class Builds : IAsyncDisposable
             sources.Add(await SourceAsync(tree, side, cancel));
         }
 
+        if (sources.Count == 2)
+        {
+            sources[0] = await BaselineForAsync(tree, baseline, sources[0], candidate, sources[1].Commit, cancel);
+        }
+
         return sources;
+    }
+
+    /// <summary>
+    /// Returns the point where the candidate left the baseline's branch, since the candidate is not responsible for
+    /// later commits there. A tag or commit is used as given, with a remark if the candidate is behind it.
+    /// </summary>
+    private static async Task<Source> BaselineForAsync(
+        SourceTree tree, string baseline, Source tip, string? candidate, string commit, CancellationToken cancel)
+    {
+        var isBranch = await tree.IsBranchAsync(baseline[OfGit.Length..], cancel);
+        if (await tree.MergeBaseAsync(tip.Commit, commit, cancel) is not { } fork)
+        {
+            UsageException.ThrowIf(isBranch && await tree.IsShallowAsync(cancel),
+                $"this shallow clone lacks the commit at which the candidate left {baseline}; use {baseline}~0 for its tip, "
+                + $"or run: {SourceTree.Unshallow}");
+            return tip with { Remark = $"This clone has no common ancestor of the candidate and {baseline}." };
+        }
+
+        if (fork == tip.Commit)
+        {
+            return tip;
+        }
+
+        var lacks = $"The candidate lacks {Units.Count(await tree.CountAheadAsync(tip.Commit, commit, cancel), "commit")} of {baseline}";
+
+        // A user who names an older commit of the branch as the candidate does not want it compared with itself.
+        var isOlder = fork == commit && candidate is not null && !await tree.IsBranchAsync(candidate[OfGit.Length..], cancel);
+        if (!isBranch || isOlder)
+        {
+            return tip with { Remark = $"{lacks}, whose changes count too. Their merge base is git:{fork[..7]}." };
+        }
+
+        return new Source($"the merge base with {baseline} ({fork[..7]})", fork)
+        {
+            Remark = $"{lacks}, so it was compared with their merge base, {fork[..7]}. For the tip, use --baseline {baseline}~0.",
+        };
     }
 
     private static async Task<Source> SourceAsync(SourceTree tree, string? side, CancellationToken cancel)
@@ -92,9 +133,11 @@ internal abstract class Builds : IAsyncDisposable
     {
         public string ShownCommit { get; init; } = Commit;
 
+        public string? Remark { get; init; }
+
         public GateBuild AsBuild(string program, string kind) => new(Name, program, kind)
         {
-            Commit = ShownCommit, Digest = program.Length == 0 ? null : ProgramFiles.DigestOf(program),
+            Commit = ShownCommit, Remark = Remark, Digest = program.Length == 0 ? null : ProgramFiles.DigestOf(program),
         };
     }
 }

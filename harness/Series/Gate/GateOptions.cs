@@ -208,7 +208,8 @@ internal static class GateFlags
 
     public static readonly Flag<string?> Baseline = new(
         "--baseline", Forms.Text("PATH|git:REF|IMAGE:TAG")!,
-        "Node program or Docker image to compare against, or a commit to build, for which an external store needs \"build\" in its description.");
+        "Node program or Docker image to compare against, or a commit to build, for which an external store needs \"build\" in its description. "
+        + "A branch means the commit at which the candidate left it; git:main~0 is its tip.");
 
     public static readonly Flag<string?> Candidate =
         new("--candidate", Baseline.Typed, "Node program or image to test.") { DefaultText = "built from the work tree" };

@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Harness.Machine;
 
 namespace Testbed.Harness.Series.Gate;
@@ -5,6 +6,9 @@ namespace Testbed.Harness.Series.Gate;
 /// <summary>A git repository from which a gate builds its programs.</summary>
 internal sealed class SourceTree
 {
+    /// <summary>The command that completes a shallow clone, which usually also lacks all branches but one.</summary>
+    public const string Unshallow = "git fetch --unshallow origin \"+refs/heads/*:refs/remotes/origin/*\"";
+
     private const string HeadTree = "HEAD^{tree}";
     private const string SubmoduleMode = "160000";
 
@@ -65,9 +69,38 @@ internal sealed class SourceTree
     {
         var found = await GitAsync(null, cancel, "rev-parse", "--verify", "--quiet", "--end-of-options",
             name + "^{commit}");
-        return found.ExitCode == 0 ? found.Output.Trim()
-            : throw new UsageException($"git:{name}: {Root} has no such commit; fetch it first");
+        if (found.ExitCode == 0)
+        {
+            return found.Output.Trim();
+        }
+
+        if (await IsBranchAsync("origin/" + name, cancel))
+        {
+            throw new UsageException($"git:{name}: {Root} has that branch only from its remote; use git:origin/{name}");
+        }
+
+        throw new UsageException($"git:{name}: {Root} has no such commit; "
+            + (await IsShallowAsync(cancel) ? $"it is a shallow clone, so run: {Unshallow}" : "fetch it first"));
     }
+
+    /// <summary>Returns true for the name of a local or remote branch, and false for any other revision.</summary>
+    public async Task<bool> IsBranchAsync(string name, CancellationToken cancel)
+    {
+        var full = await GitAsync(
+            null, cancel, "rev-parse", "--verify", "--quiet", "--symbolic-full-name", "--end-of-options", name);
+        return name is not ("HEAD" or "@") && full.Output.Split('/') is ["refs", "heads" or "remotes", ..];
+    }
+
+    public async Task<bool> IsShallowAsync(CancellationToken cancel) =>
+        await MustAsync(null, cancel, "rev-parse", "--is-shallow-repository") == "true";
+
+    /// <summary>Returns the latest common ancestor of two commits, or null if this clone has none.</summary>
+    public async Task<string?> MergeBaseAsync(string one, string other, CancellationToken cancel) =>
+        await GitAsync(null, cancel, "merge-base", one, other) is { ExitCode: 0 } found ? found.Output.Trim() : null;
+
+    /// <summary>Counts the commits in the history of <paramref name="tip"/> that the other commit lacks.</summary>
+    public async Task<int> CountAheadAsync(string tip, string other, CancellationToken cancel) =>
+        int.Parse(await MustAsync(null, cancel, "rev-list", "--count", $"{other}..{tip}"), CultureInfo.InvariantCulture);
 
     /// <summary>
     /// Creates a commit of the sources in the work tree, including untracked files and submodules. Returns HEAD if

@@ -1,7 +1,9 @@
 using System.Text.Json.Nodes;
 using Testbed.Harness;
+using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Series.Gate;
+using Testbed.Harness.Stores.External;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Series;
 
@@ -109,6 +111,49 @@ public sealed partial class StoreGateTests
         Assert.Contains("make.sh, was replaced", (string?)result["sentence"], StringComparison.Ordinal);
     }
 
+    [Theory]
+    [Slow]
+    [InlineData("git:main", null, "fork", "lacks 1 commit of git:main, so it was compared with their merge base")]
+    [InlineData("git:main", "git:docs", "fork", "use --baseline git:main~0")]
+    [InlineData("git:main", "git:unchanged", "fork", "merge base")]
+    [InlineData("git:main~0", null, "main", "whose changes count too")]
+    [InlineData("git:v2", null, "main", "whose changes count too")]
+    [InlineData("git:main", "git:fork", "main", "whose changes count too")]
+    [InlineData("git:HEAD", "git:main", "docs", "whose changes count too")]
+    [InlineData("git:unchanged", null, "fork", null)]
+    public async Task A_branch_means_the_point_where_the_candidate_left_it_and_any_other_revision_means_itself(
+        string baseline, string? candidate, string expected, string? remark)
+    {
+        await BehindMainAsync();
+        using var runs = new FakeRuns();
+
+        var (_, result) = await GateAsync(runs, ["--baseline", baseline, .. candidate is null ? [] : new[] { "--candidate", candidate }]);
+
+        Assert.Equal((await GitAsync("rev-parse", expected)).Trim(), (string?)result["baseline"]!["commit"]);
+        Assert.Equal(remark is null ? 0 : 1, result["remarks"]!.AsArray().Count);
+        Assert.Contains(remark ?? "", runs.Output.Split("\n\n")[0].ReplaceLineEndings(" "), StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [Slow]
+    [InlineData("--single-branch")]
+    [InlineData("--no-single-branch")]
+    public async Task The_remedy_for_a_shallow_clone_works(string branches)
+    {
+        await BehindMainAsync();
+        using var clone = new ScratchDirectory();
+        await GitAsync("clone", "-q", "--depth=1", branches, "--branch=docs", "file://" + _cli.DirectoryPath, clone.In("c"));
+        await using var builds = BuildsOf(ExternalSystems.Load(clone.In("c", "mine.json")));
+
+        var refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindSameAsync("git:origin/main", null, Cancel));
+        await ProgramRun.RunAsync(["sh", "-c", refusal.Message.Split("run: ")[1]], clone.In("c"), null, Cancel);
+
+        var (baseline, _) = await builds.FindAsync("git:origin/main", null, Cancel);
+        Assert.Equal((await GitAsync("rev-parse", "fork")).Trim(), baseline.Commit);
+        refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindSameAsync("git:main", null, Cancel));
+        Assert.EndsWith("use git:origin/main", refusal.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Two_builds_of_a_managed_program_differ_by_their_libraries()
     {
@@ -129,6 +174,19 @@ public sealed partial class StoreGateTests
         var exitCode = await GateExecutor.ExecuteAsync(_cli.Gate! with { SummaryFile = null }, runs.Host(_ => []));
         var file = Assert.Single(Directory.GetFiles(runs.Root, "gate.json", SearchOption.AllDirectories));
         return (exitCode, JsonNode.Parse(File.ReadAllText(file))!);
+    }
+
+    /// <summary>Checks out the branch docs. It left main at the tag fork, and both have one commit since.</summary>
+    private async Task BehindMainAsync()
+    {
+        _ = await RepositoryAsync();
+        await GitAsync("branch", "-M", "main");
+        await GitAsync("tag", "fork");
+        await GitAsync("branch", "unchanged");
+        await CommitAsync("version", "2");
+        await GitAsync("tag", "v2");
+        await GitAsync("checkout", "-q", "-b", "docs", "fork");
+        await CommitAsync("README.md", "hello");
     }
 
     private async Task<string> CommitAsync(string file, string text)
