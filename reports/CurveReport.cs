@@ -15,7 +15,8 @@ public static class CurveReport
             from source in groups
             from run in source.Directories.Select(RunData.Load)
             select (source.Name, new Findings(run with { Summary = judge(run.Summary) }));
-        (string Label, Findings Run)[] runs = [.. CurveLabels.Of([.. named.DistinctBy(r => r.Run.Run.Manifest.RunId)])];
+        (string Source, Findings Run)[] given = [.. named.DistinctBy(r => r.Run.Run.Manifest.RunId)];
+        (string Label, Findings Run)[] runs = [.. CurveLabels.Of(given)];
         if (LoadFigure.Of(runs) is not { } figure)
         {
             return new ComparisonResult("nothing to chart: none of these runs has usable measurements; see: harness list");
@@ -23,7 +24,14 @@ public static class CurveReport
 
         return ResultsException.Guard(outDirectory, () =>
         {
-            ComparisonResult result = new(DocumentOf(figure, runs), outDirectory, LoadFigure.Name, painter);
+            Document document = DocumentOf(figure, runs);
+            if (given.Length > runs.Length)
+            {
+                string unused = Units.Count(given.Length - runs.Length, "run");
+                document = document with { Remarks = [.. document.Remarks, $"caution: not charted: {unused} of special rounds, such as kills or soaks"] };
+            }
+
+            ComparisonResult result = new(document, outDirectory, LoadFigure.Name, painter);
             return result with
             {
                 Files = [.. result.Files, figure.WriteCsv(outDirectory)],

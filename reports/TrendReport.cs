@@ -72,9 +72,11 @@ public static class TrendReport
         }
 
         string setup = TrendSetup.Fullest(rows.Select(r => TrendSetup.Parse(r.Setup))).Shown;
+        List<TrendRow> recent = [.. rows.TakeLast(ChangePoints.Max)];
+        string runs = (recent.Count < rows.Count ? $"the last {recent.Count} of " : "") + Units.Count(rows.Count, "run");
         var table = Table.Of(
             from metric in TrendRow.Metrics
-            let known = rows.FindAll(r => metric.Of(r) is not null)
+            let known = recent.FindAll(r => Units.Finite(metric.Of(r)) is not null)
             from change in ChangePoints.Find([.. known.Select(r => metric.Of(r)!.Value)])
             select (metric.Column, First: known[change.Index], change.Before, change.After))
             .Text("metric", c => c.Column).Text("run", c => c.First.Run)
@@ -82,14 +84,23 @@ public static class TrendReport
             .Number("before", c => Units.Three(c.Before)).Number("after", c => Units.Three(c.After))
             .Number("change", c => Units.Times(c.After / c.Before));
         string answer = table.RowCount == 0
-            ? $"no change in {Units.Count(rows.Count, "run")} of '{setup}'"
+            ? $"no change in {runs} of '{setup}'"
                 + (rows.Count < ChangePoints.Enough
                     ? $"; with fewer than {ChangePoints.Enough} runs, even a clear change can be missed" : "")
-            : $"{Units.Count(table.RowCount, "change")} in {Units.Count(rows.Count, "run")} of '{setup}', each starting at the "
-                + "run shown";
+            : $"{Units.Count(table.RowCount, "change")} in {runs} of '{setup}', each starting at the run shown";
         return PlainWriter.Write(
-            new Document("Trend", answer + Doubt(rows)) { Blocks = [table] }, TableLayout.Unlimited);
+            new Document("Trend", answer + Doubt(recent)) { Remarks = [.. Gaps(recent)], Blocks = [table] },
+            TableLayout.Unlimited);
     }
+
+    /// <summary>Names the cells without a number, except in columns that the workload leaves empty.</summary>
+    private static IEnumerable<string> Gaps(List<TrendRow> rows) =>
+        from metric in TrendRow.Metrics
+        where rows.Exists(r => metric.Of(r) is not null)
+        let gaps = rows.FindAll(r => Units.Finite(metric.Of(r)) is null)
+        where gaps.Count > 0
+        select $"not used: {metric.Column} has no finite number in {gaps[0].Run}"
+            + (gaps.Count > 1 ? $" and {Units.Count(gaps.Count - 1, "later run")}" : "");
 
     /// <summary>Returns clauses on the rows whose setup may differ from the rest, or nothing.</summary>
     private static string Doubt(List<TrendRow> rows)

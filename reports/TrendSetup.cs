@@ -70,7 +70,7 @@ internal sealed partial record TrendSetup(string Head, string? Load, string? Res
 
     public static TrendSetup Parse(string cell)
     {
-        string[] parts = cell.Split(RestMark, 2, StringSplitOptions.TrimEntries);
+        string[] parts = TableLayout.Printable(cell).Split(RestMark, 2, StringSplitOptions.TrimEntries);
         string[] released = parts[0].Split(';', 2, StringSplitOptions.TrimEntries);
         return new TrendSetup(released[0], released.ElementAtOrDefault(1), parts.ElementAtOrDefault(1));
     }

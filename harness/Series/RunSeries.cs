@@ -61,6 +61,11 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     /// <summary>The runs that were excluded, in order.</summary>
     public IReadOnlyList<UncountedRun> Uncounted => _uncounted;
 
+    /// <summary>A line for the report on each directory with excluded runs.</summary>
+    public IEnumerable<string> UncountedCautions =>
+        from place in _uncounted.CountBy(run => Path.GetDirectoryName(run.DirectoryPath) ?? "")
+        select $"caution: not counted: {Units.Count(place.Value, "run")} of void or disturbed attempts, in {place.Key}";
+
     /// <summary>Formats a run's verdict and reason as printable text.</summary>
     public static string Describe(Summary run) =>
         TableLayout.Printable($"{Standing.Of(run).Word}: {run.VerdictReason}");

@@ -121,6 +121,13 @@ internal sealed record GateCoverage(
             yield return "catching up after a node accepts connections (its ready probe shows no more)";
         }
 
+        // In a closed loop, the main rounds are already at saturation.
+        if (model.Candidate[0].Run.Manifest.Load.IsPaced
+            && !series.Deciding.Select(model.MetricOf).Any(metric => metric.Round == RoundKind.Saturation))
+        {
+            yield return "saturation";
+        }
+
         if (Lacks(MetricOptions.Connections, metric => metric.Round == RoundKind.Connections))
         {
             yield return "many connections";

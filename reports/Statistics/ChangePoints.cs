@@ -15,7 +15,7 @@ public readonly record struct ChangePoint(int Index, double Before, double After
 /// </summary>
 public static class ChangePoints
 {
-    /// <summary>The maximum number of values analysed. Older values are ignored.</summary>
+    /// <summary>The most values that a caller should pass, since the time grows with their square.</summary>
     public const int Max = 500;
 
     /// <summary>With fewer values than this, the permutation test can miss even a clear change.</summary>
@@ -37,8 +37,7 @@ public static class ChangePoints
     public static IReadOnlyList<ChangePoint> Find(IReadOnlyList<double> series)
     {
         ArgumentNullException.ThrowIfNull(series);
-        int left = Math.Max(0, series.Count - Max);
-        double[] values = [.. series.Skip(left)];
+        double[] values = [.. series];
         List<int> cuts = [];
         SplitMix random = new(Seed);
         Search(values, 0, values.Length, cuts, ref random);
@@ -46,7 +45,7 @@ public static class ChangePoints
         return
         [
             .. cuts.Select((cut, i) => new ChangePoint(
-                left + cut, Quantiles.Median(values[(i == 0 ? 0 : cuts[i - 1])..cut]),
+                cut, Quantiles.Median(values[(i == 0 ? 0 : cuts[i - 1])..cut]),
                 Quantiles.Median(values[cut..(i + 1 == cuts.Count ? values.Length : cuts[i + 1])]))),
         ];
     }

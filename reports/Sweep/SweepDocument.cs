@@ -30,6 +30,7 @@ internal static class SweepDocument
                 .. RequestText.Policies(
                     model.AllRuns.Select(run => (run.Run.Manifest.SystemFacts.Title, run.Run.Summary))),
                 .. NoiseText.Cautions(model.AllRuns.Select(run => run.Run.Summary)),
+                .. UnusedRuns.Cautions(model),
             ],
             Blocks =
             [

@@ -19,7 +19,7 @@ internal sealed class CsvText : ICsvConverter<string>
 
     public void Write(CsvWriter writer, string? value)
     {
-        value = value is null ? null : OutputFilter.Apply(value);
+        value = value is null ? null : OutputFilter.ApplyToPlainText(value);
         writer.WriteField(NeedsEscape(value) ? "'" + value : value);
     }
 

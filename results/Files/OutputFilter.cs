@@ -14,8 +14,20 @@ public abstract class OutputFilter
     /// <summary>Returns the text as it may be printed or saved.</summary>
     public static string Apply(string text) => Current?.Redact(text) ?? text;
 
+    /// <summary>
+    /// Applies the filter, and replaces the control characters with which a name could send commands to a terminal.
+    /// Line breaks and tabs stay.
+    /// </summary>
+    public static string ApplyToPlainText(string text)
+    {
+        text = Apply(text);
+        return text.Any(IsCode) ? string.Concat(text.Select(c => IsCode(c) ? ' ' : c)) : text;
+
+        static bool IsCode(char c) => char.IsControl(c) && c is not ('\n' or '\r' or '\t');
+    }
+
     /// <summary>Writes a text file through the filter.</summary>
-    public static void WriteFile(string path, string text) => File.WriteAllText(path, Apply(text));
+    public static void WriteFile(string path, string text) => File.WriteAllText(path, ApplyToPlainText(text));
 
     public abstract string Redact(string text);
 }

@@ -108,7 +108,7 @@ internal sealed class LiveView : IRunView
     }
 
     // The console wraps lines, which could split a password, so the text is filtered before it is laid out.
-    private static string Shown(string text) => Markup.Escape(OutputFilter.Apply(text));
+    private static string Shown(string text) => Markup.Escape(OutputFilter.ApplyToPlainText(text));
 
     internal IRenderable Picture()
     {

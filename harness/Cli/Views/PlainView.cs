@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;
 
@@ -35,7 +36,7 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
         lock (_lock)
         {
             CloseLine();
-            error.Write(label);
+            error.Write(OutputFilter.ApplyToPlainText(label));
             error.Flush();
             _isLineOpen = true;
         }
@@ -121,7 +122,7 @@ internal sealed class PlainView(TextWriter output, TextWriter error, TimeProvide
         lock (_lock)
         {
             CloseLine();
-            error.WriteLine(text);
+            error.WriteLine(OutputFilter.ApplyToPlainText(text));
             error.Flush();
         }
     }

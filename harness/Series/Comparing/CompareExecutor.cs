@@ -151,6 +151,7 @@ internal static class CompareExecutor
     {
         var view = series.View;
         view.Phase("report");
+        rules = rules with { Cautions = [.. rules.Cautions, .. series.UncountedCautions] };
         if (SweepReport.Write(options.Plan!, runs, series.DirectoryPath, rules, view.Painter) is { } result)
         {
             return Say(options, view, series.DirectoryPath, worst, result);

@@ -1,5 +1,6 @@
 using System.Text;
 using System.Text.Json;
+using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
@@ -45,6 +46,7 @@ internal static class GateFiles
             UsageException.ThrowIf(url is not null, "--harness is for external stores; add --system FILE");
             var workflow = WithComment(WorkflowText, spec, "gate", "${{ matrix.strategy }}");
             return Write(directory, spec, new() { [Options] = Text(Json(options)), [Workflow] = Text(workflow) })
+                + await IgnoredAsync(directory, [Options, Workflow], cancel)
                 + (File.Exists(Path.Combine(directory, "harness.sh")) ? ""
                     : "\nthe workflow runs ./harness.sh, which exists only at the root of a clone "
                         + "of Testbed; for your own store add --system FILE");
@@ -65,7 +67,23 @@ internal static class GateFiles
 
         return Write(tree.Root, spec, files) + $"\ncommit them with {options["system"]}" + (url is not null ? ""
             : $"\n{Archive} is a copy of this harness; to keep it out of the repository, publish it and pass its "
-                + "URL with --harness");
+                + "URL with --harness") + await IgnoredAsync(tree.Root, [.. files.Keys, options["system"]], cancel);
+    }
+
+    /// <summary>Returns a line on the files that <c>git add --all</c> would omit, or an empty string.</summary>
+    private static async Task<string> IgnoredAsync(string directory, string[] files, CancellationToken cancel)
+    {
+        List<string> ignored = [];
+        foreach (var file in files)
+        {
+            if (await ProgramRun.TryRunAsync(["git", "-C", directory, "check-ignore", "--", file], cancel) is not null)
+            {
+                ignored.Add(file);
+            }
+        }
+
+        return ignored.Count == 0 ? "" : $"\nWARNING: git ignores {string.Join(" and ", ignored)}, which the workflow needs; "
+            + $"run: git -C {ShellWord.Quote(directory)} add --force {string.Join(' ', ignored.Select(ShellWord.Quote))}";
     }
 
     private static string Write(string directory, RunSpec spec, Dictionary<string, Action<Stream>> files)

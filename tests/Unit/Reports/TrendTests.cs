@@ -77,6 +77,27 @@ public sealed class TrendTests : IDisposable
         Assert.Contains($"has {name}={value.Replace('"', '\'')}; choose", refused.Message, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(500, "in 500 runs")]
+    [InlineData(700, "in the last 500 of 700 runs")]
+    public void A_long_trend_says_how_many_of_its_runs_were_read(int runs, string phrase) =>
+        Assert.Contains(phrase, TrendReport.Check(WriteTrend(runs, _ => 100)), StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData(double.NaN)]
+    [InlineData(double.PositiveInfinity)]
+    [InlineData(double.NegativeInfinity)]
+    [InlineData(null)]
+    public void A_cell_without_a_number_is_named_and_hides_no_change(double? odd)
+    {
+        string text = TrendReport.Check(WriteTrend(40, run => run == 7 ? odd : (run < 20 ? 100 : 200) + (run % 3)));
+
+        Assert.StartsWith("1 change in 40 runs", text, StringComparison.Ordinal);
+        Assert.Contains("run20", text, StringComparison.Ordinal);
+        Assert.Single(text.Split('\n'), line => line.Contains("not used", StringComparison.Ordinal));
+        Assert.Contains("node_cpu_us_per_op has no finite number in run7", text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_workload_file_may_move_without_ending_its_trend()
     {
@@ -306,6 +327,14 @@ public sealed class TrendTests : IDisposable
 
         Assert.Equal(runs.Select(Path.GetFileName), CsvRows.Read<TrendRow>(file).Select(row => row.Run));
         Assert.Equal([file], Directory.GetFiles(_temporary.In("trends")));
+    }
+
+    private string WriteTrend(int runs, Func<int, double?> cpu)
+    {
+        string file = _temporary.In("trend.csv");
+        CsvRows.Write(file, Enumerable.Range(0, runs)
+            .Select(run => new TrendRow("", "c", $"run{run}", "raft", cpu(run), null, null, null, null, null)));
+        return file;
     }
 
     private string Save(

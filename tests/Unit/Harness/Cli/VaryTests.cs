@@ -283,6 +283,16 @@ public sealed class VaryTests : IDisposable
         Assert.Single(_view.Notes, note => note.Contains(reason, StringComparison.Ordinal));
     }
 
+    [Theory]
+    [InlineData(2, "no usable run for Raft, rate 200; ECC, rate 200")]
+    [InlineData(6, "only 1 of 2 runs for Raft, rate 100; ECC, rate 100")]
+    public async Task The_cells_that_a_sweep_did_not_fill_are_named(int finished, string caution)
+    {
+        await CompareAsync(Grid, number => number > finished ? ExitCodes.Interrupted : ExitCodes.Ok);
+
+        Assert.Contains(caution, _view.Text, StringComparison.Ordinal);
+    }
+
     [Fact]
     public async Task An_option_that_cannot_shape_a_result_does_not_prevent_resuming()
     {

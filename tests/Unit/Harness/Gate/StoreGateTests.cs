@@ -105,6 +105,23 @@ public sealed partial class StoreGateTests : IDisposable
 
     [Theory]
     [Slow]
+    [InlineData(".github/")]
+    [InlineData("testbed.*")]
+    [InlineData("*.gate.json\n*.yml")]
+    public async Task Init_says_how_to_add_the_files_that_git_ignores(string patterns)
+    {
+        _ = await RepositoryAsync();
+        Write(".gitignore", patterns);
+
+        Assert.Equal(0, await _cli.Run("gate", "init", "--system", "mine.json", "--harness", "https://example.org/a.tar.gz"));
+
+        await ProgramRun.RunAsync(["sh", "-c", _cli.Out.Split("run: ")[1]], null, null, Cancel);
+        await GitAsync("add", "--all");
+        Assert.Equal($"{GateFiles.Workflow}\n{GateFiles.Options}\n", await GitAsync("ls-files", "*gate*"));
+    }
+
+    [Theory]
+    [Slow]
     [InlineData("my part")]
     [InlineData("my part/inner")]
     public async Task Submodules_are_built_at_their_recorded_commits_and_with_the_changes_of_the_work_tree(string path)
