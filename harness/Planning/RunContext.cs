@@ -69,6 +69,12 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// </summary>
     public bool HasSilentReplicas { get; init; }
 
+    /// <summary>
+    /// True to wait after loading until the nodes have widened their narrow values. A short round would otherwise
+    /// measure that work in some launches, and not in others.
+    /// </summary>
+    public bool AwaitsWidening { get; init; }
+
     /// <summary>The idle time between the end of the measurement and the final read.</summary>
     public long QuietNanos { get; init; } = 1_000_000_000;
 

@@ -225,8 +225,23 @@ internal sealed class RunPhases(
         }
 
         await _footprint.AddLoadedAsync(cancel);
+        await (run.Context.AwaitsWidening ? AwaitWideningAsync(cancel) : Task.CompletedTask);
         var loaded = load.Own.FirstRecords.Count + report.Ok;
         return loaded == records || VoidAfterLoading(loaded);
+    }
+
+    /// <summary>A node that stays slow keeps values narrow, so the wait has a limit.</summary>
+    private async Task AwaitWideningAsync(CancellationToken cancel)
+    {
+        await foreach (var _ in run.Time.PollAsync(TimeSpan.FromMilliseconds(100), TimeSpan.FromSeconds(5), cancel))
+        {
+            if (!watch.Sampler.Last.Any(row => row.NarrowKeys > 0))
+            {
+                return;
+            }
+
+            await watch.Sampler.SampleAsync(cancel);
+        }
     }
 
     private void AddLoaded(LoadReport report)

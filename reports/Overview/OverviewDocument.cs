@@ -115,6 +115,7 @@ internal static class OverviewDocument
             ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary)];
         return warnings
             .Concat(overviews.SelectMany(overview => overview.Pairs).Select(each => FailoverSummary.Of(each.Pair)?.Warnings.Trim()))
+            .Concat(plan.RulesOfCells.Count > 0 ? [] : model.Pairs.SelectMany(pair => pair.Rules.Cautions))
             .Concat(CompareText.Unequal(model.Pairs))
             .Concat(Comparability.NotGood(model.AllRuns.Select(run => run.Run)).Select(why => $"caution: {why}"))
             .Concat(RequestText.Policies(model.AllRuns.Select(run => (plan.Sides[run.Side], run.Run.Summary))))

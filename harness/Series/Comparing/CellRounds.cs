@@ -50,6 +50,13 @@ internal sealed class CellRounds
     /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
     public async Task MakeAsync()
     {
+        var uncountedBefore = _series.Uncounted.Count;
+        await MakeRoundsAsync();
+        _cautions.AddRange(_series.UncountedCautions(uncountedBefore));
+    }
+
+    private async Task MakeRoundsAsync()
+    {
         if (!Accept(await _rounds.MakeTrialAsync()))
         {
             return;

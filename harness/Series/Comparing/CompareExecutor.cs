@@ -65,6 +65,7 @@ internal static class CompareExecutor
             view.Note("interrupted; run the same command to resume");
         }
 
+        rules = rules with { Cautions = [.. series.UncountedCautions()] };
         worst = Report(options, plan, runs, rules, series, worst);
         if (!goesOn)
         {

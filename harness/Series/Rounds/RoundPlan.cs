@@ -218,7 +218,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
             RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
             _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),
         };
-        return new RunRequest(spec, run.Context with { QuietNanos = QuietNanos });
+        var awaitsWidening = !IsGate && kind is RoundKind.Main or RoundKind.Saturation;
+        return new RunRequest(spec, run.Context with { QuietNanos = QuietNanos, AwaitsWidening = awaitsWidening });
     }
 
     /// <summary>Returns the load of each side in the first round of a kind.</summary>

@@ -10,7 +10,7 @@ using Testbed.Tests.Unit.Cli;
 namespace Testbed.Tests.Unit.Gates;
 
 /// <summary>Gates of an external store: how they are asked for, and what they build.</summary>
-public sealed class StoreGateTests : IDisposable
+public sealed partial class StoreGateTests : IDisposable
 {
     private const string Build = """ "build": { "command": ["sh", "make.sh"], "program": "out/store" }, """;
 
@@ -101,6 +101,23 @@ public sealed class StoreGateTests : IDisposable
         Assert.Equal(0, await _cli.Run("gate", "--options", "testbed.gate.json"));
         Assert.Equal(In("bench/mine.json"), _cli.Gate!.Run.System.File?.Path);
         await Verify(_cli.Out + await File.ReadAllTextAsync(In(".github/workflows/gate.yml"), Cancel));
+    }
+
+    [Theory]
+    [Slow]
+    [InlineData(".github/")]
+    [InlineData("testbed.*")]
+    [InlineData("*.gate.json\n*.yml")]
+    public async Task Init_says_how_to_add_the_files_that_git_ignores(string patterns)
+    {
+        _ = await RepositoryAsync();
+        Write(".gitignore", patterns);
+
+        Assert.Equal(0, await _cli.Run("gate", "init", "--system", "mine.json", "--harness", "https://example.org/a.tar.gz"));
+
+        await ProgramRun.RunAsync(["sh", "-c", _cli.Out.Split("run: ")[1]], null, null, Cancel);
+        await GitAsync("add", "--all");
+        Assert.Equal($"{GateFiles.Workflow}\n{GateFiles.Options}\n", await GitAsync("ls-files", "*gate*"));
     }
 
     [Theory]
