@@ -28,7 +28,8 @@ public static class CurveReport
             if (given.Length > runs.Length)
             {
                 string unused = Units.Count(given.Length - runs.Length, "run");
-                document = document with { Remarks = [.. document.Remarks, $"caution: not charted: {unused} of special rounds, such as kills or soaks"] };
+                string caution = $"caution: not charted: {unused} of special rounds, such as kills or soaks";
+                document = document with { Remarks = [.. document.Remarks, caution] };
             }
 
             ComparisonResult result = new(document, outDirectory, LoadFigure.Name, painter);

@@ -7,8 +7,11 @@ namespace Testbed.Reports;
 public static class GateReport
 {
     /// <summary>Returns the gate's conclusion as a single unwrapped line.</summary>
-    public static string Headline(GateFindings gate) =>
-        TableLayout.Printable($"{GateHeadline.WithCause(gate)}{(gate.Remarks.Any() ? ". " : "")}{string.Join(' ', gate.Remarks)}");
+    public static string Headline(GateFindings gate)
+    {
+        string remarks = string.Join(' ', gate.Remarks);
+        return TableLayout.Printable(GateHeadline.WithCause(gate) + (remarks.Length == 0 ? "" : $". {remarks}"));
+    }
 
     /// <summary>
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, if there were runs, the comparison page. Returns

@@ -73,7 +73,8 @@ public static class TrendReport
 
         string setup = TrendSetup.Fullest(rows.Select(r => TrendSetup.Parse(r.Setup))).Shown;
         List<TrendRow> recent = [.. rows.TakeLast(ChangePoints.Max)];
-        string runs = (recent.Count < rows.Count ? $"the last {recent.Count} of " : "") + Units.Count(rows.Count, "run");
+        string part = recent.Count < rows.Count ? $"the last {recent.Count} of " : "";
+        string runs = part + Units.Count(rows.Count, "run");
         var table = Table.Of(
             from metric in TrendRow.Metrics
             let known = recent.FindAll(r => Units.Finite(metric.Of(r)) is not null)

@@ -44,7 +44,8 @@ internal sealed partial record TrendSetup(string Head, string? Load, string? Res
     /// <summary>The cell as a reader needs it, without the part that only repeats another.</summary>
     public string Shown => $"{Head}; {Rest ?? Load}".TrimEnd(' ', ';');
 
-    private Dictionary<string, string> Entries => Entry().Matches(Rest ?? "").DistinctBy(entry => entry.Groups["name"].Value)
+    private Dictionary<string, string> Entries => Entry().Matches(Rest ?? "")
+        .DistinctBy(entry => entry.Groups["name"].Value)
         .ToDictionary(entry => entry.Groups["name"].Value, entry => entry.Groups["value"].Value.Trim('"'));
 
     public static TrendSetup Of(RunData run)

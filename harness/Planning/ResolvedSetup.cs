@@ -20,7 +20,7 @@ namespace Testbed.Harness.Planning;
 /// </summary>
 internal static class ResolvedSetup
 {
-    /// <summary>The keys of a store description that are only shown, or that say where its program comes from.</summary>
+    /// <summary>The keys of a description that are only shown, or say where its program comes from.</summary>
     private static readonly string[] NeutralKeys =
         ["$schema", "name", "title", "about", "notes", "install", "version", "election_timeout", "build", "image"];
 
@@ -49,12 +49,12 @@ internal static class ResolvedSetup
         values[Flags.Level.Name] = store.Level.Word();
         values[Flags.Cluster.Name] = run.Place.Kind.Name();
         values[Flags.Tls.Name] = run.Place.Tls || run.Place.Certificates is not null ? "true" : "";
-        values[Flags.ClientSetting.Name] = string.Join(", ", ClientSettingsOf(store).Order(StringComparer.Ordinal));
-        values[Flags.Setting.Name] = string.Join(", ", Texts(run.Place.NamedSettings).Order(StringComparer.Ordinal));
-        values["operations"] = Invariant($"{run.Load.OperationCount}");
+        values[Flags.ClientSetting.Name] = Sorted(ClientSettingsOf(store).Concat(TlsSettingsOf(store)));
+        values[Flags.Setting.Name] = Sorted(Texts(run.Place.NamedSettings));
+        values[LoadSettings.OperationCountFlag.Name] = Invariant($"{run.Load.OperationCount}");
         if (workload.Length.Weights is { } weights)
         {
-            values["fieldlengthhistogram"] = Hash(Invariant($"{workload.Length.BlockSize} {string.Join(' ', weights)}"));
+            values["fieldlengthhistogram"] = Hash(string.Join(' ', weights.Prepend(workload.Length.BlockSize)));
         }
 
         var ofRuntime = run.Variables.Current.Where(variable => RunEnvironment.IsOfRuntime(variable.Key));
@@ -76,7 +76,7 @@ internal static class ResolvedSetup
         ];
     }
 
-    /// <summary>Lists the client's settings, except the login and the containers' addresses.</summary>
+    /// <summary>Lists the client's settings, except those of its login, its TLS and its addresses.</summary>
     public static IEnumerable<string> ClientSettingsOf(StoreSetup store)
     {
         var addressMap = store.System.Client.Kind?.Server?.Sentinels?.AddressMap;
@@ -85,6 +85,14 @@ internal static class ResolvedSetup
 
     public static IEnumerable<string> Texts(IEnumerable<KeyValuePair<string, string>> settings) =>
         settings.Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
+
+    /// <summary>Lists the settings that switch encryption on or off, without the paths of certificates.</summary>
+    private static IEnumerable<string> TlsSettingsOf(StoreSetup store) =>
+        from setting in store.ClientSettings
+        where setting.Key is "tls" or "tls_verify" or "tls_ca" or "tls_cert"
+        select setting.Key is "tls" or "tls_verify" ? $"{setting.Key}={setting.Value}" : setting.Key;
+
+    private static string Sorted(IEnumerable<string> texts) => string.Join(", ", texts.Order(StringComparer.Ordinal));
 
     private static bool Applies(Flag flag, FaultSettings faults)
     {

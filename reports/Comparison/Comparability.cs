@@ -91,7 +91,8 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
 
         foreach (string name in names)
         {
-            IEnumerable<string> values = runs.Zip(setups, (run, setup) => setup.GetValueOrDefault(name) ?? DefaultOf(run, name));
+            IEnumerable<string> values =
+                runs.Zip(setups, (run, setup) => setup.GetValueOrDefault(name) ?? DefaultOf(run, name));
             if (values.Distinct().ToList() is { Count: > 1 } distinct)
             {
                 yield return $"{name} differs: {string.Join(" / ", distinct)}";
@@ -103,7 +104,7 @@ internal sealed record Comparability(IReadOnlyList<string> Refusals, IReadOnlyLi
     private static string DefaultOf(Manifest run, string name) => run.WorkloadProperties.GetValueOrDefault(name)
         ?? (run.Options.GetValueOrDefault(name.TrimStart('-')) is { Length: > 0 } value ? value : "default");
 
-    /// <summary>Returns true if the runs are known to have the same workload, whatever their files are called.</summary>
+    /// <summary>Returns true if the runs are known to have the same workload, whatever its file is called.</summary>
     private static bool HaveOneWorkload(RunData[] runs) => runs.All(run => run.Manifest.Setup is not null)
         && !RunSetup.Differences([.. runs.Select(run => run.Manifest.Setup!)])
             .Any(name => runs.Any(run => run.Manifest.WorkloadProperties.ContainsKey(name)));

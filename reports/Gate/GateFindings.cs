@@ -103,7 +103,8 @@ public sealed record GateFindings
 
             bool areSourcesKnown = Baseline.Commit is not null && Candidate.Commit is not null;
             yield return areSourcesKnown && Baseline.Commit != Candidate.Commit
-                ? "Different sources gave the same program. Unless it loads the changed code from its own checkout, both sides ran one build."
+                ? "Different sources gave the same program. Unless it loads the changed code from its own checkout, "
+                    + "both sides ran one build."
                 : "The baseline and the candidate are the same program.";
         }
     }

@@ -56,7 +56,7 @@ internal static class CurveLabels
     private static Dictionary<string, string> SettingsOf(Manifest m)
     {
         IEnumerable<KeyValuePair<string, string>> setup = RunSetup.Requested(m).ExceptBy(Ignored, pair => pair.Key);
-        Dictionary<string, string> settings = new(setup.ToDictionary(pair => pair.Key.TrimStart('-'), pair => pair.Value))
+        Dictionary<string, string> settings = new(setup.ToDictionary(p => p.Key.TrimStart('-'), p => p.Value))
         {
             ["system"] = m.Strategy,
             ["description"] = Path.GetFileName(m.Options.GetValueOrDefault("system_file", "")),

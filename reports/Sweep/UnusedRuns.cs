@@ -8,8 +8,8 @@ internal static class UnusedRuns
     public static IEnumerable<string> Cautions(SweepModel model)
     {
         int most = model.Points.Max(point => point.Counted.Count());
-        IEnumerable<SweepPoint> lacking = model.Points.Where(point => point.Counted.Count() < most);
-        foreach (IGrouping<int, SweepPoint> alike in lacking.GroupBy(point => point.Counted.Count()).OrderBy(same => same.Key))
+        ILookup<int, SweepPoint> byRuns = model.Points.ToLookup(point => point.Counted.Count());
+        foreach (IGrouping<int, SweepPoint> alike in byRuns.Where(same => same.Key < most).OrderBy(same => same.Key))
         {
             string[] names = [.. alike.Select(point => model.Plan.NameOf(point.Cell, point.Side))];
             string more = names.Length > MaxNames ? $"; and {names.Length - MaxNames} more" : "";

@@ -23,10 +23,7 @@ public static class RunSetup
 
     /// <summary>The options and properties that count by what they resolve to: properties, or a run's length.</summary>
     private static readonly string[] Resolved =
-    [
-        "--workload", "--property", "--property-file", "--records", "--value-size", "operationcount",
-        "maxexecutiontime",
-    ];
+        ["--workload", "--property", "--property-file", "--records", "--value-size", "maxexecutiontime"];
 
     /// <summary>The options whose value is a name or an address. A setup records only that they were given.</summary>
     private static readonly string[] Named = ["--service", "--data-set", "--app", "--upgrade-to"];
@@ -82,8 +79,9 @@ public static class RunSetup
     ];
 
     /// <summary>Describes some entries of a setup, as in <c>--clients=8 and the default fieldlength</c>.</summary>
-    public static string Describe(IReadOnlyDictionary<string, string> setup, IEnumerable<string> names) => string.Join(
-        " and ", names.Select(name => setup.TryGetValue(name, out var value) ? $"{name}={value}" : $"the default {name}"));
+    public static string Describe(IReadOnlyDictionary<string, string> setup, IEnumerable<string> names) =>
+        string.Join(" and ", names.Select(name =>
+            setup.TryGetValue(name, out var value) ? $"{name}={value}" : $"the default {name}"));
 
     /// <summary>Returns a run's setup as the user requested it, before any default was applied to an option.</summary>
     public static IReadOnlyDictionary<string, string> Requested(Manifest run)
@@ -93,8 +91,10 @@ public static class RunSetup
             let name = option.Key == "strategy" ? Store : "--" + option.Key
             select KeyValuePair.Create(name, string.Join(", ", option.Value));
 
-        // The number of records to load usually just repeats recordcount.
+        // These two properties usually just follow from recordcount, and from the rate and the duration.
         var records = run.WorkloadProperties.GetValueOrDefault("recordcount");
-        return Of(options.Concat(run.WorkloadProperties.Where(each => (each.Key, each.Value) != ("insertcount", records))));
+        var properties = run.WorkloadProperties
+            .Where(each => each.Key != "operationcount" && (each.Key, each.Value) != ("insertcount", records));
+        return Of(options.Concat(properties));
     }
 }

@@ -6,7 +6,7 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Explains why an unfinished comparison is not resumed.</summary>
 internal static class Resumption
 {
-    /// <summary>Returns a note on the latest comparison in a results directory, or null if that one has finished.</summary>
+    /// <summary>Returns a note on the latest comparison in a directory, or null if it has finished.</summary>
     /// <param name="first">The first run of the new comparison.</param>
     public static string? WhyNot(string root, RunRequest first) => new DiskGuard().Try(() =>
     {

@@ -16,14 +16,14 @@ internal static class SweepRules
         var stride = 1;
         foreach (var axis in plan.Axes)
         {
-            var runsOf = cells.Index().ToLookup(cell => cell.Index / stride % axis.Values.Count, cell => cell.Item);
-            var alike = runsOf
-                .GroupBy(value => string.Join('\n', value.SelectMany(cell => cell).SelectMany(ResolvedSetup.WithSubject)))
+            var runsOf = cells.SelectMany((runs, cell) => runs.Select(run => (Cell: cell, Run: run)))
+                .ToLookup(each => each.Cell / stride % axis.Values.Count, each => each.Run);
+            var alike = runsOf.GroupBy(value => string.Join('\n', value.SelectMany(ResolvedSetup.WithSubject)))
                 .FirstOrDefault(values => values.Count() > 1);
             if (alike?.ToList() is [var one, var other, ..])
             {
                 // A workload's warning says why a property has no effect, and often what to use instead.
-                var why = other.Concat(one).SelectMany(cell => cell).SelectMany(run => run.Data.Warnings)
+                var why = other.Concat(one).SelectMany(run => run.Data.Warnings)
                     .FirstOrDefault(warning => warning.Contains(axis.Option, StringComparison.Ordinal));
                 throw new UsageException(
                     $"{axis.Option} {axis.Values[one.Key]} and {axis.Values[other.Key]} give the same setup"

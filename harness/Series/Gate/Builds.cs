@@ -89,8 +89,8 @@ internal abstract class Builds : IAsyncDisposable
         if (await tree.MergeBaseAsync(tip.Commit, commit, cancel) is not { } fork)
         {
             UsageException.ThrowIf(isBranch && await tree.IsShallowAsync(cancel),
-                $"this shallow clone lacks the commit at which the candidate left {baseline}; use {baseline}~0 for its tip, "
-                + $"or run: {SourceTree.Unshallow}");
+                $"this shallow clone lacks the commit at which the candidate left {baseline}; "
+                + $"use {baseline}~0 for its tip, or run: {SourceTree.Unshallow}");
             return tip with { Remark = $"This clone has no common ancestor of the candidate and {baseline}." };
         }
 
@@ -99,10 +99,12 @@ internal abstract class Builds : IAsyncDisposable
             return tip;
         }
 
-        var lacks = $"The candidate lacks {Units.Count(await tree.CountAheadAsync(tip.Commit, commit, cancel), "commit")} of {baseline}";
+        var ahead = await tree.CountAheadAsync(tip.Commit, commit, cancel);
+        var lacks = $"The candidate lacks {Units.Count(ahead, "commit")} of {baseline}";
 
         // A user who names an older commit of the branch as the candidate does not want it compared with itself.
-        var isOlder = fork == commit && candidate is not null && !await tree.IsBranchAsync(candidate[OfGit.Length..], cancel);
+        var isOlder = fork == commit && candidate is not null
+            && !await tree.IsBranchAsync(candidate[OfGit.Length..], cancel);
         if (!isBranch || isOlder)
         {
             return tip with { Remark = $"{lacks}, whose changes count too. Their merge base is git:{fork[..7]}." };
@@ -110,7 +112,8 @@ internal abstract class Builds : IAsyncDisposable
 
         return new Source($"the merge base with {baseline} ({fork[..7]})", fork)
         {
-            Remark = $"{lacks}, so it was compared with their merge base, {fork[..7]}. For the tip, use --baseline {baseline}~0.",
+            Remark = $"{lacks}, so it was compared with their merge base, {fork[..7]}. "
+                + $"For the tip, use --baseline {baseline}~0.",
         };
     }
 

@@ -82,8 +82,10 @@ internal static class GateFiles
             }
         }
 
-        return ignored.Count == 0 ? "" : $"\nWARNING: git ignores {string.Join(" and ", ignored)}, which the workflow needs; "
-            + $"run: git -C {ShellWord.Quote(directory)} add --force {string.Join(' ', ignored.Select(ShellWord.Quote))}";
+        string[] command = ["git", "-C", directory, "add", "--force", .. ignored];
+        return ignored.Count == 0 ? ""
+            : $"\nWARNING: git ignores {string.Join(" and ", ignored)}, which the workflow needs; run: "
+                + string.Join(' ', command.Select(ShellWord.Quote));
     }
 
     private static string Write(string directory, RunSpec spec, Dictionary<string, Action<Stream>> files)

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Series.Gate;
 /// </summary>
 internal sealed partial class ProgramFiles
 {
-    /// <summary>The limit of watched files, since a link may lead to a whole toolchain. The nearest come first.</summary>
+    /// <summary>The limit of files, since a link may lead to a whole toolchain. The nearest come first.</summary>
     private const int MaxFiles = 200_000;
 
     private const int MaxScriptBytes = 1 << 20;
@@ -93,7 +93,8 @@ internal sealed partial class ProgramFiles
     private static string[] WordsOfScript(string program)
     {
         var text = Resolve(program).Length <= MaxScriptBytes ? File.ReadAllText(program) : "";
-        return text.StartsWith("#!", StringComparison.Ordinal) ? [.. Word().Matches(text).Select(word => word.Value)] : [];
+        var isScript = text.StartsWith("#!", StringComparison.Ordinal);
+        return isScript ? [.. Word().Matches(text).Select(word => word.Value)] : [];
     }
 
     [GeneratedRegex(@"[\w./:@+-]+")]
@@ -134,7 +135,7 @@ internal sealed partial class ProgramFiles
         }
     }
 
-    /// <summary>Lists the engine's images as "NAME:TAG ID", or nothing if the program names no container engine.</summary>
+    /// <summary>Lists the images as "NAME:TAG ID", or nothing if the program names no container engine.</summary>
     private async Task<string[]> ListImagesAsync(CancellationToken cancel)
     {
         var listing = _engine is null ? null

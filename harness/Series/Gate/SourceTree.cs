@@ -100,7 +100,8 @@ internal sealed class SourceTree
 
     /// <summary>Counts the commits in the history of <paramref name="tip"/> that the other commit lacks.</summary>
     public async Task<int> CountAheadAsync(string tip, string other, CancellationToken cancel) =>
-        int.Parse(await MustAsync(null, cancel, "rev-list", "--count", $"{other}..{tip}"), CultureInfo.InvariantCulture);
+        int.Parse(
+            await MustAsync(null, cancel, "rev-list", "--count", $"{other}..{tip}"), CultureInfo.InvariantCulture);
 
     /// <summary>
     /// Creates a commit of the sources in the work tree, including untracked files and submodules. Returns HEAD if

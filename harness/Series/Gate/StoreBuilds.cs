@@ -93,10 +93,12 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
         if (await files.FindReplacedAsync(cancel) is { } replaced)
         {
             var isProgram = ProgramFiles.DigestOf(first.Program) != first.Digest;
-            var what = checkout is null ? replaced : replaced.Replace(checkout + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
+            var what = checkout is null ? replaced
+                : replaced.Replace(checkout + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
             UsageException.ThrowIf(isProgram || !Force, TableLayout.Printable(
-                $"building {second.Name} replaced {what}, which is also part of {first.Name}, so both sides would run the same "
-                + "build; let build.command keep its output in its own checkout, for example by copying it there with cp -RL"
+                $"building {second.Name} replaced {what}, which is also part of {first.Name}, so both sides "
+                + "would run the same build; let build.command keep its output in its own checkout, for example by "
+                + "copying it there with cp -RL"
                 + (isProgram ? "" : ", or ignore the change with --force")));
         }
 

@@ -52,8 +52,9 @@ public sealed class SetupTests : IDisposable
         Write("properties", "zeropadding=9");
         Dictionary<string, (string, string)> own = new()
         {
-            ["--strategy"] = ("raft", ""), ["--client-setting"] = ("write_concern=1", "--system mongodb"),
-            ["--setting"] = ("snapshot-count=5", "--system etcd"), ["--image-tag"] = ("17", "--cluster docker --system postgres"),
+            ["--strategy"] = ("raft", "--system ecc"), ["--client-setting"] = ("write_concern=1", "--system mongodb"),
+            ["--setting"] = ("snapshot-count=5", "--system etcd"),
+            ["--image-tag"] = ("17", "--cluster docker --system postgres"),
             ["--code"] = ("5,1", "--system ecc"), ["--no-restart"] = ("", "--kill 1"),
         };
         List<string> unchanged = [];
@@ -61,7 +62,6 @@ public sealed class SetupTests : IDisposable
         {
             var (value, beside) = own.TryGetValue(flag.Name, out var sample) ? sample : SampleOf(flag);
             var without = Spec(beside.Replace('=', ' '));
-            without = flag == Flags.Strategy ? without.With(Flags.Strategy, Spec("--system ecc").Get(Flags.Strategy)) : without;
             var with = Spec($"{flag.Name} {value}").Over(without.Without(flag));
             if (RunSetup.Differences(SetupOf(without), SetupOf(with)).Count == 0)
             {
@@ -82,7 +82,8 @@ public sealed class SetupTests : IDisposable
         {
             var (value, beside) = Properties.GetValueOrDefault(name, ("7", ""));
             var common = $"recordcount=100 readproportion=1 {beside}";
-            if (RunSetup.Differences(await OfFileAsync(common), await OfFileAsync($"{common} {name}={value}")).Count == 0)
+            var without = await OfFileAsync(common);
+            if (RunSetup.Differences(without, await OfFileAsync($"{common} {name}={value}")).Count == 0)
             {
                 unchanged.Add(name);
             }
@@ -101,6 +102,11 @@ public sealed class SetupTests : IDisposable
     [InlineData("--system etcd --setting snapshot-count=5", "--setting snapshot-count=5 --system etcd")]
     public async Task Other_words_for_the_same_run_give_the_same_setup(string one, string other) =>
         Assert.Equal(ResolvedSetup.Of(await RequestAsync(one)), ResolvedSetup.Of(await RequestAsync(other)));
+
+    [Fact]
+    public async Task Encryption_belongs_to_the_setup_although_the_login_does_not() => Assert.NotEqual(
+        ResolvedSetup.Of(await RequestAsync("--nodes redis://a:1")),
+        ResolvedSetup.Of(await RequestAsync("--nodes rediss://a:1")));
 
     [Theory]
     [InlineData(""" "start": { "program": "b", "arguments": ["-x", "-y"] }, "notes": "new" /* moved */ """, true)]

@@ -1,5 +1,6 @@
 using System.Text.Json.Nodes;
 using Testbed.Harness;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Series.Gate;
@@ -25,7 +26,8 @@ public sealed partial class StoreGateTests
     [InlineData("cp version $S/real; mkdir out; printf '#!/bin/sh\\nexec %s\\n' $S/real > out/store", "/real", true)]
     [InlineData("printf '#!/bin/sh\\necho mine:latest %s\\n' $(cat version) > $S/id; test -e $S/docker || printf '#!/bin/sh\\nsh %s\\n' $S/id > $S/docker; "
         + "chmod +x $S/docker; mkdir out; printf '#!/bin/sh\\n%s run -i mine\\n' $S/docker > out/store", "the image mine:latest", true)]
-    public async Task A_build_that_replaces_a_part_of_the_other_side_is_refused(string script, string part, bool canBeForced)
+    public async Task A_build_that_replaces_a_part_of_the_other_side_is_refused(
+        string script, string part, bool canBeForced)
     {
         using var shared = new ScratchDirectory();
         var store = await RepositoryAsync();
@@ -36,7 +38,8 @@ public sealed partial class StoreGateTests
         var refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", null, Cancel));
 
         Assert.Contains($"{part}, which is also part of git:HEAD", refusal.Message, StringComparison.Ordinal);
-        await using var forced = new StoreBuilds(store.File, _cli.DirectoryPath, shared.In("gate"), _ => { }) { Force = true };
+        await using var forced =
+            new StoreBuilds(store.File, _cli.DirectoryPath, shared.In("gate"), _ => { }) { Force = true };
         Assert.Equal(canBeForced, await Record.ExceptionAsync(() => forced.FindAsync("git:HEAD", null, Cancel)) is null);
     }
 
@@ -112,6 +115,24 @@ public sealed partial class StoreGateTests
     }
 
     [Theory]
+    [InlineData("a b a b", false, false)]
+    [InlineData("a a a a", true, false)]
+    [InlineData("a b a c", false, true)]
+    public async Task Images_are_known_by_their_IDs_before_and_after_the_runs(string ids, bool isSame, bool isVoid)
+    {
+        using var runs = new FakeRuns();
+        Assert.Equal(0, await _cli.Run(
+            "gate", "--system=redis", "--baseline=redis:7", "--candidate=redis:8", "--budget=1s", "--results", runs.Root));
+        var engine = new Images(new Queue<string>(ids.Split(' ')));
+        var run = _cli.Gate!.Run.With(_cli.Gate.Run.Context with { Platforms = _ => engine });
+
+        await GateExecutor.ExecuteAsync(_cli.Gate with { Run = run, SummaryFile = null }, runs.Host(_ => []));
+
+        Assert.Equal(isSame, runs.Output.Contains("are the same program", StringComparison.Ordinal));
+        Assert.Equal(isVoid, runs.Output.StartsWith("VOID: the candidate, redis:8, was", StringComparison.Ordinal));
+    }
+
+    [Theory]
     [Slow]
     [InlineData("git:main", null, "fork", "lacks 1 commit of git:main, so it was compared with their merge base")]
     [InlineData("git:main", "git:docs", "fork", "use --baseline git:main~0")]
@@ -126,8 +147,9 @@ public sealed partial class StoreGateTests
     {
         await BehindMainAsync();
         using var runs = new FakeRuns();
+        string[] other = candidate is null ? [] : ["--candidate", candidate];
 
-        var (_, result) = await GateAsync(runs, ["--baseline", baseline, .. candidate is null ? [] : new[] { "--candidate", candidate }]);
+        var (_, result) = await GateAsync(runs, ["--baseline", baseline, .. other]);
 
         Assert.Equal((await GitAsync("rev-parse", expected)).Trim(), (string?)result["baseline"]!["commit"]);
         Assert.Equal(remark is null ? 0 : 1, result["remarks"]!.AsArray().Count);
@@ -195,5 +217,13 @@ public sealed partial class StoreGateTests
         await GitAsync("add", "--all");
         await GitAsync("-c", "user.name=t", "-c", "user.email=t", "commit", "-q", "-m", "change");
         return (await GitAsync("rev-parse", "HEAD")).Trim();
+    }
+
+    private sealed class Images(Queue<string> ids) : IPlatform
+    {
+        INodeHost IPlatform.CreateHost(ClusterOptions options) => throw new NotSupportedException();
+
+        Task<string?> IPlatform.PullAsync(string image, Action<string> progress, CancellationToken cancel) =>
+            Task.FromResult<string?>(ids.Dequeue());
     }
 }
