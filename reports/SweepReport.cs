@@ -72,7 +72,8 @@ public static class SweepReport
         if (isOverview)
         {
             string markdown = Document.WriteFile(outDirectory, "sweep.md", MarkdownWriter.Write(document));
-            result = result with { Files = [.. result.Files, markdown, .. SavedSweep.WriteRules(model.Plan, outDirectory)] };
+            string[] notes = SavedSweep.WriteRules(model.Plan, outDirectory);
+            result = result with { Files = [.. result.Files, markdown, .. notes] };
         }
 
         string csv = Path.Combine(outDirectory, "sweep.csv");

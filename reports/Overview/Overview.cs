@@ -64,7 +64,8 @@ internal sealed class Overview
                 : ofComparison.Contains(outcome) && metric.Key != RoundMetrics.CatchUp;
             if (row is not null || isExtra)
             {
-                yield return new(row ?? new(OfExtras, metric.Label, CompareText.NameOf(outcome), 0), workload, pair, outcome);
+                row ??= new OverviewRow(OfExtras, metric.Label, CompareText.NameOf(outcome), Rank: 0);
+                yield return new OverviewFigure(row, workload, pair, outcome);
             }
         }
     }

@@ -28,7 +28,8 @@ internal static class OverviewChart
             rows.Add(new Tick(y - ((row.Count() - 1) / 2.0), row.Key.Label));
             if (rows.Count % 2 == 1)
             {
-                marks.Insert(0, new BoxMark(x.Min, x.Max, y - row.Count() + 1 - edge, y + edge, Tone.Muted) { Opacity = 0.08 });
+                double bottom = y - row.Count() + 1 - edge;
+                marks.Insert(0, new BoxMark(x.Min, x.Max, bottom, y + edge, Tone.Muted) { Opacity = 0.08 });
             }
 
             marks.AddRange(row.SelectMany((figure, i) => Marks(figure, x, y - i)));
@@ -51,7 +52,8 @@ internal static class OverviewChart
             ],
             Empty = figures.Length == 0 ? "no metric has a ratio" : null,
         };
-        return new Chart(name, $"{overview.Baseline} or {overview.Candidate}: where each is better", conditions, [panel]);
+        string title = $"{overview.Baseline} or {overview.Candidate}: where each is better";
+        return new Chart(name, title, conditions, [panel]);
     }
 
     /// <summary>Returns the base-10 logarithms of a figure's advantage and of the ends of its interval.</summary>
@@ -89,16 +91,17 @@ internal static class OverviewChart
         // The names of the workloads stand to the right of their marks.
         int longestName = overview.Pairs.Max(pair => pair.Workload.Length);
         min -= 0.02 * span;
-        max += (0.03 + (0.01 * longestName)) * span;
+        max += NameShare(longestName) / (1 - NameShare(longestName)) * (max - min);
         string label = $"how many times better: {overview.Baseline} to the left, {overview.Candidate} to the right";
         return new Axis(label, min, max, [.. ticks.Where(tick => tick.Position > min && tick.Position < max)]);
     }
 
-    private static Mark[] Marks(OverviewFigure figure, Axis x, double y)
+    private static IEnumerable<Mark> Marks(OverviewFigure figure, Axis x, double y)
     {
         (double low, double middle, double high) = Place(figure);
         double step = (x.Max - x.Min) / 100;
-        high = Math.Min(high, x.Max - ((2 + (0.8 * figure.Workload.Length)) * step));
+        double left = Math.Max(low, x.Min);
+        double right = Math.Min(high, x.Max - (NameShare(figure.Workload.Length) * (x.Max - x.Min)));
         Tone tone = figure.Outcome.Verdict switch
         {
             MetricVerdict.Better => ComparisonCharts.CandidateTone,
@@ -106,16 +109,23 @@ internal static class OverviewChart
             MetricVerdict.Equivalent => Tone.Ink,
             _ => Tone.Muted,
         };
-        Mark[] marks =
-        [
-            new WhiskerMark(Math.Max(low, x.Min), middle, high, y, tone) { Opacity = tone == Tone.Muted ? 0.45 : 1 },
-            new TextMark(high + step, y, figure.Workload, Tone.Ink, Anchor.Left) { Size = 10 },
-        ];
+        yield return new WhiskerMark(left, middle, right, y, tone) { Opacity = tone == Tone.Muted ? 0.45 : 1 };
+        yield return new TextMark(right + step, y, figure.Workload, Tone.Ink, Anchor.Left) { Size = 10 };
 
         // An arrowhead shows that the interval continues beyond the axis.
-        double[] cut = [.. low < x.Min ? [x.Min] : (double[])[], .. high < Place(figure).High ? [high] : (double[])[]];
-        return [.. marks, .. cut.Select(end => Arrowhead(end, end - (Math.Sign(end) * step), y, tone))];
+        if (low < left)
+        {
+            yield return Arrowhead(left, left + step, y, tone);
+        }
+
+        if (high > right)
+        {
+            yield return Arrowhead(right, right - step, y, tone);
+        }
     }
+
+    /// <summary>Returns the share of the axis that a workload's name needs.</summary>
+    private static double NameShare(int length) => Math.Min(0.5, 0.02 + (0.008 * length));
 
     private static LineMark Arrowhead(double tip, double back, double y, Tone tone) =>
         new([back, tip, back], [y - 0.3, y, y + 0.3], tone);

@@ -14,7 +14,8 @@ internal static class OverviewNotes
 
     private static string Ratios(Overview overview)
     {
-        string note = $"Each ratio is {overview.Candidate} / {overview.Baseline}, and its verdict is that of {overview.Candidate}.";
+        string note = $"Each ratio is {overview.Candidate} / {overview.Baseline}, and its verdict is that of "
+            + $"{overview.Candidate}.";
         ComparisonModel pair = overview.Pairs[0].Pair;
         if (overview.Figures.All(figure => figure.Outcome.Verdict != MetricVerdict.Inconclusive))
         {
@@ -37,48 +38,47 @@ internal static class OverviewNotes
             return "The peak throughput was not measured; for that, add --rate max.";
         }
 
-        string baseline = Limit([.. pairs.Select(pair => pair.Baseline.Run.Summary)]);
-        string candidate = Limit([.. pairs.Select(pair => pair.Candidate.Run.Summary)]);
+        string baseline = Limit([.. pairs.Select(pair => pair.Baseline)]);
+        string candidate = Limit([.. pairs.Select(pair => pair.Candidate)]);
         string clients = pairs[0].Baseline.Run.Manifest.Options.GetValueOrDefault("clients") ?? "several";
-        return $"The peak throughput is that of {clients} clients in a closed loop. With {overview.Baseline}, {baseline}. "
-            + $"With {overview.Candidate}, {candidate}.";
+        return $"The peak throughput is that of {clients} clients in a closed loop. "
+            + $"With {overview.Baseline}, {baseline}. With {overview.Candidate}, {candidate}.";
     }
 
-    private static string Limit(Summary[] runs)
+    private static string Limit(Findings[] runs)
     {
-        double client = Median(run => run.Instrument?.CpuMicrosPerOperation * Goodput(run) / 1e6);
-        double nodes = Median(run => run.Bytes.CpuMicrosPerOperation * Goodput(run) / 1e6);
-        double all = Median(run => run.Disturbance?.Cpus);
+        double client = Median(run => run.Run.Summary.Instrument?.CpuMicrosPerOperation * run.Goodput / 1e6);
+        double nodes = Median(run => run.Run.Summary.Bytes.CpuMicrosPerOperation * run.Goodput / 1e6);
+        double others = Median(run => OtherCpus(run.Run.Summary));
+        double all = Median(run => run.Run.Summary.Disturbance?.Cpus);
         string usage = !double.IsFinite(client + nodes) ? ""
             : $" (the client used {NoiseText.Cpus(client)} CPUs, and the nodes {NoiseText.Cpus(nodes)})";
-        double full = DisturbanceRule.BusyShare * all;
-        if (client + nodes >= full)
+        if (client + nodes + others >= DisturbanceRule.BusyShare * all)
         {
-            return $"the {Units.Three(all)} shared CPUs set it{usage}";
+            bool isDisturbed = 2 * runs.Count(run => run.Run.Summary.IsDisturbed) > runs.Length;
+            return (isDisturbed ? "other programs" : $"the {Units.Three(all)} shared CPUs") + $" set it{usage}";
         }
 
-        if (client + nodes + Median(run => run.Disturbance?.OtherCpus + run.Disturbance?.StolenCpus) >= full)
-        {
-            return $"other programs on the same CPUs set it{usage}";
-        }
-
-        if (2 * runs.Count(run => run.Instrument?.Warning is not null || PoolText.IsLimited(run)) > runs.Length)
+        if (2 * runs.Count(run => IsLimitedByClient(run.Run.Summary)) > runs.Length)
         {
             return $"the client set it{usage}";
         }
 
-        return usage.Length == 0 ? "its limit is unknown" : $"the CPUs were not full, so more --clients may raise it{usage}";
+        return usage.Length == 0 ? "its limit is unknown" : $"the CPUs were not full{usage}";
 
-        double Median(Func<Summary, double?> value) =>
+        double Median(Func<Findings, double?> value) =>
             runs.Select(value).OfType<double>().ToArray() is [_, ..] known ? Quantiles.Median(known) : double.NaN;
-
-        static double Goodput(Summary run) =>
-            run.Operations.Where(each => each.Phase == PhaseNames.Measured).Sum(each => each.GoodputPerSecond);
     }
+
+    private static double OtherCpus(Summary run) =>
+        (run.Disturbance?.OtherCpus ?? 0) + (run.Disturbance?.StolenCpus ?? 0);
+
+    private static bool IsLimitedByClient(Summary run) =>
+        run.Instrument?.Warning is not null || PoolText.IsLimited(run);
 
     private static string? Memory(Overview overview) =>
         overview.Figures.Any(figure => figure.Outcome.Metric.Key == OverviewRow.DataMemory)
-            ? "Memory for the data is the growth of all nodes since they were empty; the rest of the total is their runtime."
+            ? "Memory for the data is the growth of all nodes since they were empty; the rest is mostly their runtime."
             : null;
 
     private static string? Kills(Overview overview)
@@ -90,10 +90,13 @@ internal static class OverviewNotes
         }
 
         string[] leaderless =
-            [.. pair.Sides.Where(side => !side.Run.Run.Manifest.SystemFacts.HasLeader).Select(side => side.Side).Distinct()];
+        [
+            .. pair.Sides.Where(side => !side.Run.Run.Manifest.SystemFacts.HasLeader)
+                .Select(side => side.Side).Distinct(),
+        ];
         bool hasRoles = pair.Stalls.Any(stall => pair.MetricOf(stall).KillsLeader is not null);
-        return "A stall is the longest wait of a request at the faults. "
-            + (pair.HasKillRounds ? "The other rows come from runs without faults." : "The other rows include the faults.")
+        string others = pair.HasKillRounds ? "come from runs without faults" : "include the faults";
+        return $"A stall is the longest wait of a request at the faults. The other rows {others}."
             + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes." : "");
     }
 }

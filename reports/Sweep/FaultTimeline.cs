@@ -19,7 +19,7 @@ internal static class FaultTimeline
     public static Panel[] Panels(IReadOnlyList<(string Name, Findings[] Runs)> sides)
     {
         FaultSpan[][] all = [.. sides.SelectMany(side => side.Runs).Select(Measured)];
-        if (all.Any(faults => faults.Length == 0) || !sides.All(side => side.Runs.Length > 0 && ShareSchedule(side.Runs)))
+        if (all.Any(faults => faults.Length == 0) || !sides.All(side => ShareSchedule(side.Runs)))
         {
             return [];
         }

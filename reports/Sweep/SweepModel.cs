@@ -21,7 +21,8 @@ internal sealed record SweepPoint(
             return Runs.Where(run => run.IsMain);
         }
 
-        RunData[] own = [.. InCell?.PairsOf(metric).Select(pair => (Side == 0 ? pair.Baseline : pair.Candidate).Run) ?? []];
+        IEnumerable<RunPair> pairs = InCell?.PairsOf(metric) ?? [];
+        RunData[] own = [.. pairs.Select(pair => Side == 0 ? pair.Baseline.Run : pair.Candidate.Run)];
         return Runs.Where(run => own.Contains(run.Run, ReferenceEqualityComparer.Instance));
     }
 
@@ -52,8 +53,8 @@ internal sealed class SweepModel
     {
         Plan = plan;
         Runs = [.. runs.Where(run => run.IsMain).Select(run => run.Findings)];
-        IReadOnlyList<SweepMetric> common = SweepMetrics.For(
-            [.. runs.Where(run => run.IsMain).GroupBy(run => run.Cell, run => run.Findings, (_, cell) => cell.ToArray())]);
+        ILookup<int, Findings> byCell = runs.Where(run => run.IsMain).ToLookup(run => run.Cell, run => run.Findings);
+        IReadOnlyList<SweepMetric> common = SweepMetrics.For([.. byCell.Select(cell => cell.ToArray())]);
         ILookup<(int Cell, int Side), SweepRun> places = runs.ToLookup(run => (run.Cell, run.Side));
         SweepPoint[] points = [.. from cell in Cells from side in Sides select PointOf(cell, side)];
         Pairs = [.. points.Select(point => point.Pair).OfType<ComparisonModel>()];

@@ -54,25 +54,32 @@ internal static class SweepText
         IEnumerable<string> codes = main.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
             .Select(m => RunWords.Store(m)).Distinct();
         IEnumerable<string> shared = main.Select(Parts).Aggregate((common, next) => common.Intersect(next));
-        IEnumerable<string> faults = usable.SelectMany(KillWave.Of).Select(wave => wave.Kills)
-            .Select(wave => wave.All(fault => fault.Kind == FaultKinds.Kill.Name)
-                ? $"kills of {Units.Count(wave.Count, "node")}" : "faults: " + List([.. wave.Select(f => f.Kind).Distinct()]));
+        IEnumerable<string> faults = usable.SelectMany(KillWave.Of).Take(1).Select(Faults);
         int disturbed = usable.Count(run => run.Summary.IsDisturbed);
         string[] noise = disturbed == 0 ? [] : [$"{disturbed} of {Units.Count(usable.Length, "run")} disturbed"];
-        return string.Join("; ", [.. shared.Where(part => part.Length > 0), .. codes, .. faults.Distinct().Take(1), .. noise]);
+        return string.Join("; ", [.. shared.Where(part => part.Length > 0), .. codes, .. faults, .. noise]);
+
+        static string Faults(KillWave wave)
+        {
+            string[] kinds = [.. wave.Kills.Select(fault => fault.Kind).Distinct()];
+            bool areKills = kinds.SequenceEqual([FaultKinds.Kill.Name]);
+            return areKills ? $"kills of {Units.Count(wave.Kills.Count, "node")}" : "faults: " + List(kinds);
+        }
+
+        static string Records(string? count) =>
+            long.TryParse(count, CultureInfo.InvariantCulture, out long number) ? Units.Count(number, "record") : "";
 
         static IEnumerable<string> Parts(Manifest m) =>
         [
             m.Nodes == 0 ? "" : Units.Count(m.Nodes, "node"),
-            long.TryParse(m.WorkloadProperties.GetValueOrDefault("recordcount"), CultureInfo.InvariantCulture, out long count)
-                ? Units.Count(count, "record") : "",
+            Records(m.WorkloadProperties.GetValueOrDefault("recordcount")),
             BytePrediction.ValueBytes(m) is int bytes ? $"values of {Units.Size(bytes)}" : "",
             .. RunWords.Conditions(m).Split(" · "),
             m.Machine.GetValueOrDefault("cores") is { } cores ? cores + " CPUs" : "",
         ];
     }
 
-    /// <summary>Returns the name of a cell's workload, without the directory of its file if that is not needed.</summary>
+    /// <summary>Returns the name of a cell's workload. A file keeps its directory only if it needs that.</summary>
     public static string WorkloadName(SweepPlan plan, int cell)
     {
         string[] names = [.. plan.Axes[0].Values.Select(value => Path.GetFileName(value))];

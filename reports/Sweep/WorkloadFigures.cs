@@ -58,7 +58,7 @@ internal sealed class WorkloadFigures
     {
         (string Name, Findings[] Runs)[] columns = [.. points.SelectMany(ByVictim)];
         return Figure("timeline", "latency through the faults", FaultTimeline.Panels(columns), columns.Length,
-            "Windows of 100 ms, with timeouts. Lines are the medians of all runs, and bands span the lowest to the highest.");
+            "Windows of 100 ms, with timeouts. Lines are the medians of all runs, and bands their range.");
     }
 
     /// <summary>Returns the runs with faults of a side. A store with a primary has a group for each victim.</summary>
@@ -100,7 +100,8 @@ internal sealed class WorkloadFigures
                 Height = 220, Marks = [.. marks[i].OrderBy(mark => mark is LineMark)], Legend = i == 0 ? legend : [],
             }),
         ];
-        string summary = HasRepeats ? $"Lines are geometric means of {RunCount}, and bands their range." : "One run each.";
+        string summary = HasRepeats ? $"Lines are geometric means of {RunCount}, and bands their range."
+            : "One run each.";
         return Figure("percentiles", "latency by percentile", panels, panels.Length,
             $"{summary} A curve ends where operations failed or are too few.");
     }
@@ -158,7 +159,8 @@ internal sealed class WorkloadFigures
         SweepMetric[] metrics =
         [
             .. CostKeys.Select(key => model.Find(key) ?? (key == Metrics.TotalCpu ? model.Find(Metrics.NodeCpu) : null))
-                .OfType<SweepMetric>().Concat(stalls).Where(metric => points.Any(point => point.Values(metric).Length > 0)),
+                .OfType<SweepMetric>().Concat(stalls)
+                .Where(metric => points.Any(point => point.Values(metric).Length > 0)),
         ];
         return Figure("costs", "costs", [.. metrics.Select(Cost)], Math.Min(CostColumns, metrics.Length),
             "Each dot is one run, and each bar their geometric mean.");
@@ -187,10 +189,11 @@ internal sealed class WorkloadFigures
             }
         }
 
-        string title = (points[0].InCell is { } pair ? OverviewRow.Of(metric.Metric, pair)?.Label : null) ?? metric.Label;
+        OverviewRow? row = points[0].InCell is { } pair ? OverviewRow.Of(metric.Metric, pair) : null;
         return new Panel
         {
-            Title = ChartNames.Sentence(title), X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
+            Title = ChartNames.Sentence(row?.Label ?? metric.Label),
+            X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
             Height = 38 * points.Length, LeftPadding = 18, Marks = marks,
         };
     }
