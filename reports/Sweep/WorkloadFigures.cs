@@ -1,4 +1,3 @@
-using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
 
