@@ -67,7 +67,8 @@ public static class SeriesJudge
             return share.Kind == RoundKind.Main ? Urgency.FirstRound : Urgency.None;
         }
 
-        if (share is { Kind: RoundKind.Kill, Done: < MinKillRounds })
+        // An overview needs all its rows alike, so a short budget must not go to the kills alone.
+        if (share is { Kind: RoundKind.Kill, Done: < MinKillRounds } && !state.Rules.IsOverview)
         {
             return Urgency.FewKillRounds;
         }

@@ -108,6 +108,14 @@ internal sealed class ComparisonModel
 
     public MetricOutcome? Find(string key) => Outcomes.FirstOrDefault(outcome => outcome.Metric.Key == key);
 
+    /// <summary>Returns the variant of a metric that covers only the kills of a primary, or null.</summary>
+    public Metric? AtPrimaryKill(Metric metric) =>
+        Metrics.FirstOrDefault(each => each.KillsLeader == true && each.Parent?.Key == metric.Key);
+
+    /// <summary>Returns the outcome of a metric that only files show.</summary>
+    public MetricOutcome? FindOfFile(Metric metric) =>
+        withMixtures.FirstOrDefault(outcome => outcome.Metric.Key == (AtPrimaryKill(metric) ?? metric).Key);
+
     public IEnumerable<RunPair> MainPairs => pairs[RoundKind.Main];
 
     public bool HasKillRounds => pairs.Contains(RoundKind.Kill);

@@ -8,14 +8,12 @@ internal static class OverviewAnswer
 {
     public const int MaxWords = 50;
 
-    public static string Of(Overview overview)
+    public static string Of(WorkloadOverview overview)
     {
         List<string> ofCandidate = Wins(overview, MetricVerdict.Better);
         List<string> ofBaseline = Wins(overview, MetricVerdict.Worse);
-        if (ofCandidate.Count + ofBaseline.Count == 0)
-        {
-            return WithoutDifference(overview);
-        }
+        int winsOfCandidate = ofCandidate.Count;
+        int winsOfBaseline = ofBaseline.Count;
 
         // The store with more wins loses its least important one, so that both keep their main strengths.
         while (Text().Split(' ').Length > MaxWords && Math.Max(ofCandidate.Count, ofBaseline.Count) > 1)
@@ -28,25 +26,51 @@ internal static class OverviewAnswer
 
         string Text()
         {
-            string candidate = Sentence(overview.Candidate, ofCandidate);
-            string baseline = Sentence(overview.Baseline, ofBaseline);
-            return ofCandidate.Count > 0 ? $"{candidate} {baseline}" : $"{baseline} {candidate}";
+            string?[] sentences =
+            [
+                Sentence(overview.Candidate, ofCandidate, winsOfCandidate),
+                Sentence(overview.Baseline, ofBaseline, winsOfBaseline),
+                Doubt(overview, winsOfCandidate > 0, winsOfBaseline > 0),
+            ];
+            return string.Join(' ', sentences.OfType<string>());
         }
     }
 
-    private static string Sentence(string store, List<string> wins) =>
-        wins.Count == 0 ? $"No advantage of {store} was shown." : $"{store} is better in {PlainAnswer.List(wins)}.";
-
-    private static string WithoutDifference(Overview overview)
+    /// <param name="count">The number of wins before any were left out.</param>
+    private static string? Sentence(string store, List<string> wins, int count)
     {
+        List<string> items = wins.Count < count ? [.. wins, "more"] : wins;
+        return count == 0 ? null : $"{store} is better in {PlainAnswer.List(items)}.";
+    }
+
+    /// <summary>Says why the answer lacks wins, so that their absence is not mistaken for a result.</summary>
+    private static string? Doubt(WorkloadOverview overview, bool hasCandidateWon, bool hasBaselineWon)
+    {
+        ComparisonModel shortest = overview.Pairs.Select(each => each.Pair).MinBy(pair => pair.Pairs)!;
+        if (shortest.Pairs < PairedComparison.MinPairs)
+        {
+            return $"There were too few runs for a verdict on most timings; use {shortest.HowToGet(4)}.";
+        }
+
+        if (hasCandidateWon && hasBaselineWon)
+        {
+            return null;
+        }
+
         int open = overview.Figures.Count(figure => figure.Outcome.Verdict == MetricVerdict.Inconclusive);
+        string but = open == 0 ? ""
+            : $", but {open} of {Units.Count(overview.Figures.Count, "figure")} stayed inconclusive";
+        if (hasCandidateWon || hasBaselineWon)
+        {
+            return $"No advantage of {(hasCandidateWon ? overview.Baseline : overview.Candidate)} was shown{but}.";
+        }
+
         return open == 0 ? $"{overview.Candidate} is equivalent to {overview.Baseline} in every figure."
-            : $"No difference between {overview.Candidate} and {overview.Baseline} was shown, but {open} of "
-                + $"{Units.Count(overview.Figures.Count, "figure")} are inconclusive.";
+            : $"No difference between {overview.Candidate} and {overview.Baseline} was shown{but}.";
     }
 
     /// <summary>Describes the rows in which some workload has this verdict, the most important first.</summary>
-    private static List<string> Wins(Overview overview, MetricVerdict verdict) =>
+    private static List<string> Wins(WorkloadOverview overview, MetricVerdict verdict) =>
     [
         .. from row in overview.Figures.GroupBy(figure => figure.Row)
            let won = row.Where(figure => figure.Outcome.Verdict == verdict).ToArray()

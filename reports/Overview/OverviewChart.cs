@@ -15,7 +15,7 @@ internal static class OverviewChart
 
     private static readonly double[] Factors = [1.25, 1.5, 2, 3, 5, 10, 30, 100, 1_000, 10_000];
 
-    public static Chart Of(Overview overview, string name, string conditions)
+    public static Chart Of(WorkloadOverview overview, string name, string conditions)
     {
         OverviewFigure[] figures = [.. overview.Figures.Where(figure => figure.Advantage is not null)];
         Axis x = Across(figures, overview);
@@ -70,7 +70,7 @@ internal static class OverviewChart
         return (ends.Min(), middle, ends.Max());
     }
 
-    private static Axis Across(OverviewFigure[] figures, Overview overview)
+    private static Axis Across(OverviewFigure[] figures, WorkloadOverview overview)
     {
         (double Low, double Middle, double High)[] places = [(-0.15, 0, 0.15), .. figures.Select(Place)];
         double min = Math.Max(places.Min(place => place.Low), places.Min(place => place.Middle) - MaxOverhang);
@@ -81,12 +81,16 @@ internal static class OverviewChart
         foreach (double factor in Factors)
         {
             double at = Math.Log10(factor);
-            if (at - last > span / 14)
+            if (at - last > span / 10 || (ticks.Count == 1 && factor == Factors[^1]))
             {
                 ticks.AddRange(new Tick(-at, Units.Three(factor) + "x"), new Tick(at, Units.Three(factor) + "x"));
                 last = at;
             }
         }
+
+        // Each half gets at least one label.
+        min = Math.Min(min, 1.1 * ticks[1].Position);
+        max = Math.Max(max, 1.1 * ticks[2].Position);
 
         // The names of the workloads stand to the right of their marks.
         int longestName = overview.Pairs.Max(pair => pair.Workload.Length);

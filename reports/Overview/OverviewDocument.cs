@@ -9,10 +9,10 @@ internal static class OverviewDocument
     public static Document Of(SweepModel model)
     {
         SweepPlan plan = model.Plan;
-        Overview[] overviews = Overview.Of(model);
+        WorkloadOverview[] overviews = WorkloadOverview.Of(model);
         Findings[] runs = [.. model.AllRuns.Select(run => run.Findings)];
         (string Word, Look? Look)? spoiled = ComparisonModel.Spoiled(model.Pairs, runs);
-        string conditions = SweepText.ShortConditions([.. model.AllRuns]);
+        string conditions = SweepText.ShortConditions(plan, [.. model.AllRuns]);
         string answer = OverviewAnswer.Of(overviews[0]);
         return new Document(string.Join(" or ", plan.Sides) + "?", answer)
         {
@@ -37,14 +37,15 @@ internal static class OverviewDocument
         };
     }
 
-    private static IEnumerable<Block> BlocksOf(Overview overview, int index, string conditions)
+    private static IEnumerable<Block> BlocksOf(WorkloadOverview overview, int index, string conditions)
     {
         string name = index == 0 ? "sweep-ratios" : $"sweep-ratios-{index + 1}";
         return
         [
             new ChartBlock(OverviewChart.Of(overview, name, conditions)) { HasTitle = false },
             .. OverviewTable.Of(overview),
-            new Paragraphs([.. OverviewNotes.Of(overview)], ParagraphStyle.Notes),
+            .. from media in (Media[])[Media.Page, Media.Brief]
+               select new Paragraphs([.. OverviewNotes.Of(overview, media)], ParagraphStyle.Notes) { In = media },
         ];
     }
 
@@ -56,7 +57,8 @@ internal static class OverviewDocument
         string[] warnings =
         [
             .. model.Pairs.Select(pair => FailoverSummary.Of(pair)?.Warnings.Trim() ?? ""),
-            .. model.Cells.SelectMany(cell => WarningsOf(model, cell)),
+            .. model.Cells.SelectMany(cell => Missing(model, cell)),
+            .. Cautions(model.Plan),
             .. ofWholeRuns,
             .. CompareText.Unequal(model.Pairs),
             .. Comparability.NotGood(model.AllRuns.Select(run => run.Run)).Select(why => $"caution: {why}"),
@@ -66,7 +68,7 @@ internal static class OverviewDocument
         return warnings.Where(warning => warning.Length > 0).Distinct();
     }
 
-    private static IEnumerable<string> WarningsOf(SweepModel model, int cell)
+    private static IEnumerable<string> Missing(SweepModel model, int cell)
     {
         SweepPlan plan = model.Plan;
         string workload = "Workload " + SweepText.WorkloadName(plan, cell);
@@ -74,18 +76,20 @@ internal static class OverviewDocument
         {
             yield return $"{workload} has no usable runs that compare {plan.Sides[side]} with {plan.Sides[0]}.";
         }
-
-        foreach (string caution in plan.RulesOfCells.ElementAtOrDefault(cell)?.Cautions ?? [])
-        {
-            yield return $"{workload}, {caution}";
-        }
     }
+
+    /// <summary>Returns each caution of the rounds once, with its workloads.</summary>
+    private static IEnumerable<string> Cautions(SweepPlan plan) =>
+        from cell in plan.RulesOfCells.Index()
+        from caution in cell.Item.Cautions
+        group SweepText.WorkloadName(plan, cell.Index) by caution into same
+        select $"Workload {PlainAnswer.List([.. same])}, {same.Key}";
 
     /// <summary>The note on the peak throughput says whether the client set it, which is no flaw there.</summary>
     private static Summary WithoutClientLimit(RunData run) => run.Manifest.Round == RoundKind.Saturation
         ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
 
-    private static IEnumerable<string> Method(Overview[] overviews) =>
+    private static IEnumerable<string> Method(WorkloadOverview[] overviews) =>
     [
         .. from each in overviews[0].Pairs
            from sentence in each.Pair.Rules.Method.Prepend(each.Pair.IntervalNote)

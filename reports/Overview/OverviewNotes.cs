@@ -1,3 +1,4 @@
+using Testbed.Faults;
 using Testbed.Judging;
 using Testbed.Results;
 
@@ -6,13 +7,13 @@ namespace Testbed.Reports;
 /// <summary>Explains the rows of an overview that could be misread.</summary>
 internal static class OverviewNotes
 {
-    public static IEnumerable<string> Of(Overview overview)
+    public static IEnumerable<string> Of(WorkloadOverview overview, Media media)
     {
-        string?[] notes = [Ratios(overview), Peak(overview), Memory(overview), Kills(overview)];
+        string?[] notes = [Ratios(overview, media), Peak(overview), Memory(overview), Kills(overview)];
         return notes.OfType<string>();
     }
 
-    private static string Ratios(Overview overview)
+    private static string Ratios(WorkloadOverview overview, Media media)
     {
         string note = $"Each ratio is {overview.Candidate} / {overview.Baseline}, and its verdict is that of "
             + $"{overview.Candidate}.";
@@ -22,26 +23,31 @@ internal static class OverviewNotes
             return note;
         }
 
-        return $"{note} An inconclusive ratio (?) needs more runs: use {pair.HowToGet(Math.Max(4, 2 * pair.Pairs))}.";
+        string mark = media == Media.Page ? "" : " (?)";
+        string remedy = pair.HowToGet(Math.Max(4, 2 * pair.Pairs));
+        return $"{note} An inconclusive ratio{mark} needs more runs: use {remedy}.";
     }
 
     /// <summary>Says what limited the peak throughput of each side, or why it was not measured.</summary>
-    private static string Peak(Overview overview)
+    private static string Peak(WorkloadOverview overview)
     {
         RunPair[] pairs =
         [
-            .. overview.Figures.Where(figure => figure.Row.Label == OverviewRow.Peak)
+            .. overview.Figures.Where(figure => figure.Row.Place == OverviewRow.OfPeak)
                 .SelectMany(figure => figure.Pair.PairsOf(figure.Pair.MetricOf(figure.Outcome))),
         ];
         if (pairs.Length == 0)
         {
-            return "The peak throughput was not measured; for that, add --rate max.";
+            ComparisonModel first = overview.Pairs[0].Pair;
+            bool isAttached = first.Runs.Any(run => run.Run.Manifest.Cluster == ClusterKind.Attach.Name());
+            return first.Rules.HasBudget && !isAttached ? "The rounds ended before the peak throughput was measured."
+                : "The peak throughput was not measured; for that, add --rate max --clients 256.";
         }
 
         string baseline = Limit([.. pairs.Select(pair => pair.Baseline)]);
         string candidate = Limit([.. pairs.Select(pair => pair.Candidate)]);
         string clients = pairs[0].Baseline.Run.Manifest.Options.GetValueOrDefault("clients") ?? "several";
-        return $"The peak throughput is that of {clients} clients in a closed loop. "
+        return $"The throughput is that of {clients} clients in a closed loop. "
             + $"With {overview.Baseline}, {baseline}. With {overview.Candidate}, {candidate}.";
     }
 
@@ -76,12 +82,12 @@ internal static class OverviewNotes
     private static bool IsLimitedByClient(Summary run) =>
         run.Instrument?.Warning is not null || PoolText.IsLimited(run);
 
-    private static string? Memory(Overview overview) =>
+    private static string? Memory(WorkloadOverview overview) =>
         overview.Figures.Any(figure => figure.Outcome.Metric.Key == OverviewRow.DataMemory)
             ? "Memory for the data is the growth of all nodes since they were empty; the rest is mostly their runtime."
             : null;
 
-    private static string? Kills(Overview overview)
+    private static string? Kills(WorkloadOverview overview)
     {
         ComparisonModel pair = overview.Pairs[0].Pair;
         if (pair.Stalls.Count == 0)
@@ -94,9 +100,11 @@ internal static class OverviewNotes
             .. pair.Sides.Where(side => !side.Run.Run.Manifest.SystemFacts.HasLeader)
                 .Select(side => side.Side).Distinct(),
         ];
-        bool hasRoles = pair.Stalls.Any(stall => pair.MetricOf(stall).KillsLeader is not null);
+        bool?[] victims = [.. pair.Runs.Select(run => LeaderKills.AreIn(run.Run))];
+        bool hasRoles = victims.Any(victim => victim is not null);
         string others = pair.HasKillRounds ? "come from runs without faults" : "include the faults";
-        return $"A stall is the longest wait of a request at the faults. The other rows {others}."
-            + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes." : "");
+        return $"A stall is the longest time without an answer at the faults. The other rows {others}."
+            + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes." : "")
+            + (hasRoles && !victims.Contains(true) ? " No kill hit a primary; for that, add --kill-role primary." : "");
     }
 }

@@ -12,7 +12,7 @@ internal static class OverviewTable
     private const int TextWidth = 100;
 
     /// <summary>Returns the tables for the page, and those without intervals for a terminal.</summary>
-    public static IEnumerable<Table> Of(Overview overview)
+    public static IEnumerable<Table> Of(WorkloadOverview overview)
     {
         foreach (string[] workloads in overview.Pairs.Select(pair => pair.Workload).Chunk(WorkloadsPerTable))
         {
@@ -29,14 +29,14 @@ internal static class OverviewTable
     private static int WidthOf(Table table) =>
         table.Columns(Media.Text).Sum(column => 2 + column.Cells.Append(column.Header).Max(cell => cell.Length));
 
-    private static Table Build(Overview overview, string[] workloads, Media media)
+    private static Table Build(WorkloadOverview overview, string[] workloads, Media media)
     {
         IEnumerable<OverviewFigure> figures = overview.Figures.Where(figure => workloads.Contains(figure.Workload));
         Table<Row> table = Table.Of(figures.GroupBy(figure => figure.Row)).Text("metric", row => row.Key.Label);
         return table.Each(workloads, (_, workload) => AddColumns(table, overview, workload, media)) with { In = media };
     }
 
-    private static Table<Row> AddColumns(Table<Row> table, Overview overview, string workload, Media media)
+    private static Table<Row> AddColumns(Table<Row> table, WorkloadOverview overview, string workload, Media media)
     {
         table.Number($"{workload}: {overview.Baseline}", Cell(figure => figure.BaselineText))
             .Number(overview.Candidate, Cell(figure => figure.CandidateText));

@@ -94,7 +94,8 @@ internal sealed class SvgRenderer
     /// <summary>Returns the CSS class that reserves space for row labels left of the plotting area.</summary>
     private static string Room(Panel panel) => panel.LeftPadding switch
     {
-        _ when panel.Side.Count > 0 || panel.LeftPadding > 120 => " rows",
+        _ when panel.Side.Count > 0 => " rows",
+        > 120 => " long",
         > 80 => " names",
         _ => "",
     };

@@ -29,7 +29,7 @@ internal static class FaultTimeline
         LegendEntry onset = new(word + " (vertical)", Tone.Vermilion);
         LegendEntry healing = new(areKills ? "restart" : "healing", Tone.Muted, LegendShape.Dashed);
         AlignedRun[][] parts = [.. sides.Select(side => side.Runs.SelectMany(Align).ToArray())];
-        Axis[] xs = [.. parts.Select(own => TimeAxis(own, word))];
+        Axis x = TimeAxis(parts, word);
         Panel[] panels = [.. Row("reads", run => run.Reads), .. Row("writes", run => run.Writes)];
         LegendEntry[] legend = [Slowest, Median, onset, healing];
         return [.. panels.Select((panel, i) => i == 0 ? panel with { Legend = legend } : panel)];
@@ -38,7 +38,7 @@ internal static class FaultTimeline
         {
             Mark[][] curves =
             [
-                .. parts.Zip(xs, (own, x) => (Mark[])
+                .. parts.Select(own => (Mark[])
                 [
                     .. Curve(own, series, windows => windows.P50Us, x, Median, width: 2),
                     .. Curve(own, series, windows => windows.MaxUs, x, Slowest, width: 1),
@@ -47,8 +47,8 @@ internal static class FaultTimeline
             Axis y = LatencyAxis("latency of " + kind, curves);
             return curves.All(marks => marks.Length == 0) ? [] : sides.Select((side, i) => new Panel
             {
-                Title = side.Name, X = xs[i], Y = y, Height = 140,
-                Marks = [.. Events(parts[i], xs[i], onset, healing), .. curves[i].OrderBy(mark => mark is LineMark)],
+                Title = side.Name, X = x, Y = y, Height = 140,
+                Marks = [.. Events(parts[i], x, onset, healing), .. curves[i].OrderBy(mark => mark is LineMark)],
             });
         }
     }
@@ -71,10 +71,11 @@ internal static class FaultTimeline
     private static IEnumerable<AlignedRun> Align(Findings run) =>
         AlignedRun.Of(new RunPair(run, run), run).Select(part => part with { Zero = part.Faults[0].Start });
 
-    private static Axis TimeAxis(AlignedRun[] parts, string word)
+    /// <summary>All columns have one scale, so that a longer stall looks longer.</summary>
+    private static Axis TimeAxis(AlignedRun[][] columns, string word)
     {
-        double lead = Math.Max(LeadSeconds, parts.Min(part => part.Zero));
-        double end = Quantiles.Median([.. parts.Select(part => part.Until - part.Zero)]);
+        double lead = Math.Max(LeadSeconds, columns.Min(parts => parts.Min(part => part.Zero)));
+        double end = columns.Max(parts => Quantiles.Median([.. parts.Select(part => part.Until - part.Zero)]));
         return AxisScales.Linear($"seconds since the first {word}", -lead, end, 5) with { Grid = false };
     }
 
@@ -110,16 +111,20 @@ internal static class FaultTimeline
             return [];
         }
 
-        // A window without a value in any run leaves a gap in the line.
+        // A window without a value in any run leaves a gap in the line and in the band.
         int[] all = [.. Enumerable.Range(known[0], known[^1] - known[0] + 1)];
         double[] medians = [.. all.Select(window => Quantiles.Median([.. logs[window]]))];
-        double[] lows = [.. known.Select(window => logs[window].Min())];
-        double[] highs = [.. known.Select(window => logs[window].Max())];
+        IEnumerable<int[]> unbroken =
+            known.Index().GroupBy(each => each.Item - each.Index, each => each.Item, (_, windows) => windows.ToArray());
         return
         [
-            new BandMark(Seconds(known), lows, highs, key.Tone) { Opacity = 0.2, Name = key.Label },
+            .. unbroken.Select(Band),
             new LineMark(Seconds(all), medians, key.Tone) { Width = width, Name = key.Label },
         ];
+
+        BandMark Band(int[] windows) => new(
+            Seconds(windows), [.. windows.Select(each => logs[each].Min())],
+            [.. windows.Select(each => logs[each].Max())], key.Tone) { Opacity = 0.2, Name = key.Label };
 
         static double[] Seconds(int[] windows) => [.. windows.Select(window => window * AlignedRun.WindowSeconds)];
     }

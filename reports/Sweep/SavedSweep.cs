@@ -55,7 +55,10 @@ internal static class SavedSweep
                orderby row.Repeat
                select new SweepRun(cell, Math.Max(0, sides.IndexOf(row.Label)), row.Repeat - 1, run, counts),
         ];
-        return (new SweepPlan(sides, axes) { RulesOfCells = RulesOf(notes, columns) }, runs);
+        bool hasStores = sides.Count == 2 && rows.Any(row => row.Side != head.Side
+            && Directory.EnumerateDirectories(directory, $"*-{SweepModel.FileWord(row.Strategy)}").Any());
+        SweepPlan plan = new(sides, axes) { RulesOfCells = RulesOf(notes, columns), HasStoresInPaths = hasStores };
+        return (plan, runs);
 
         SweepAxis AxisOf(string option, List<string> values, Func<SweepCsvRow, string?> value)
         {

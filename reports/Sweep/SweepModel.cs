@@ -40,7 +40,8 @@ internal sealed record SweepPoint(
     public double? Deviation(SweepMetric metric) =>
         Median(metric) is double measured ? Predicted(metric)?.Deviation(measured) : null;
 
-    public MetricOutcome? Outcome(SweepMetric metric) => Outcomes.FirstOrDefault(o => o.Metric.Key == metric.Key);
+    public MetricOutcome? Outcome(SweepMetric metric) => Outcomes.FirstOrDefault(o => o.Metric.Key == metric.Key)
+        ?? (metric.Metric.IsMixture ? Pair?.FindOfFile(metric.Metric) : null);
 }
 
 /// <summary>The results of a sweep. They are computed once so that text, charts and HTML agree.</summary>
@@ -59,7 +60,7 @@ internal sealed class SweepModel
         SweepPoint[] points = [.. from cell in Cells from side in Sides select PointOf(cell, side)];
         Pairs = [.. points.Select(point => point.Pair).OfType<ComparisonModel>()];
         Points = plan.Sides.Count == 1 ? points : [.. points.Select(point => point with { InCell = InCell(point) })];
-        IEnumerable<Metric> ofPairs = plan.IsOverview ? Pairs.SelectMany(pair => pair.Metrics) : [];
+        IEnumerable<Metric> ofPairs = plan.IsOverview ? Pairs.SelectMany(MetricsOf) : [];
         Metrics = [.. common.UnionBy(ofPairs.Select(metric => new SweepMetric(metric)), metric => metric.Key)];
 
         ComparisonModel? InCell(SweepPoint point) => point.Side > 0 ? point.Pair
@@ -131,6 +132,11 @@ internal sealed class SweepModel
     public Bounds? PredictedRatio(SweepPoint point, SweepMetric metric) =>
         point.Pair is null ? null : point.Predicted(metric) / this[BaselineCell(point.Cell), 0].Predicted(metric);
 
+    /// <summary>In <c>sweep.csv</c>, a stall without a role in its key is that at the primary's kill.</summary>
+    private static IEnumerable<Metric> MetricsOf(ComparisonModel pair) => pair.Metrics.Select(metric =>
+        metric.IsMixture && pair.AtPrimaryKill(metric) is { } own
+            ? own with { Key = metric.Key, IsMixture = true } : metric);
+
     /// <summary>
     /// Adds the sweep's own metrics to a comparison's outcomes. One that only has another unit keeps the interval and
     /// the verdict that the comparison gave it.
@@ -159,8 +165,7 @@ internal sealed class SweepModel
 
     private string DirectoryOf(SweepPoint point)
     {
-        // Scripts expect the names of the stores after a workload with kills, since 0.10.0 had three sides there.
-        IEnumerable<string> stores = Plan.Sides.Count <= 2 && !point.Pair!.HasKillRounds ? []
+        IEnumerable<string> stores = Plan.Sides.Count <= 2 && !Plan.HasStoresInPaths ? []
             : [point.Pair!.Baseline[0].Run.Manifest.Strategy, point.Pair.Candidate[0].Run.Manifest.Strategy];
         IEnumerable<string> values = Plan.Axes.Select((_, i) => Plan.ValueOf(point.Cell, i)!);
         return string.Join('-', values.Concat(stores).Select(FileWord));

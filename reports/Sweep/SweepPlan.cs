@@ -21,9 +21,15 @@ public sealed record SweepPlan(IReadOnlyList<string> Sides, IReadOnlyList<SweepA
     /// <summary>The rules of each cell that ran in rounds, with their method and cautions.</summary>
     public IReadOnlyList<ComparisonRules> RulesOfCells { get; init; } = [];
 
+    /// <summary>
+    /// True if the directory of each comparison is also named after its stores, as it always is with three sides.
+    /// Scripts expect that from a list of workloads with kills, which had three sides in 0.10.0.
+    /// </summary>
+    public bool HasStoresInPaths { get; init; }
+
     internal bool VariesOnlyWorkload => Axes is [{ Option: "workload" }];
 
-    /// <summary>True if the report is an <see cref="Overview"/>.</summary>
+    /// <summary>True if the report is an <see cref="WorkloadOverview"/>.</summary>
     internal bool IsOverview => VariesOnlyWorkload && Sides.Count > 1;
 
     /// <summary>The number of values on the first axis.</summary>

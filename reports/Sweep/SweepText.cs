@@ -47,17 +47,23 @@ internal static class SweepText
         string.Join(" · ", Settings(runs).Concat(SweepIncidents.Of(runs)));
 
     /// <summary>Describes the stores, data, load, machine and faults of some runs in at most two lines.</summary>
-    public static string ShortConditions(IReadOnlyList<SweepRun> runs)
+    public static string ShortConditions(SweepPlan plan, IReadOnlyList<SweepRun> runs)
     {
         RunData[] usable = [.. runs.Where(run => run.Counts).Select(run => run.Run)];
         Manifest[] main = [.. runs.Where(run => run.IsMain).Select(run => run.Run.Manifest)];
         IEnumerable<string> codes = main.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
             .Select(m => RunWords.Store(m)).Distinct();
-        IEnumerable<string> shared = main.Select(Parts).Aggregate((common, next) => common.Intersect(next));
+        IGrouping<int, SweepRun>[] cells = [.. runs.Where(run => run.IsMain).GroupBy(run => run.Cell)];
+        IEnumerable<string> shared =
+            from cell in cells
+            from part in cell.Select(run => Parts(run.Run.Manifest)).Aggregate((common, next) => common.Intersect(next))
+            where part.Length > 0
+            group WorkloadName(plan, cell.Key) by part into names
+            select names.Key + (names.Count() == cells.Length ? "" : $" in {List([.. names])}");
         IEnumerable<string> faults = usable.SelectMany(KillWave.Of).Take(1).Select(Faults);
         int disturbed = usable.Count(run => run.Summary.IsDisturbed);
         string[] noise = disturbed == 0 ? [] : [$"{disturbed} of {Units.Count(usable.Length, "run")} disturbed"];
-        return string.Join("; ", [.. shared.Where(part => part.Length > 0), .. codes, .. faults, .. noise]);
+        return string.Join("; ", [.. shared, .. codes, .. faults, .. noise]);
 
         static string Faults(KillWave wave)
         {
@@ -79,11 +85,11 @@ internal static class SweepText
         ];
     }
 
-    /// <summary>Returns the name of a cell's workload. A file keeps its directory only if it needs that.</summary>
+    /// <summary>Returns the name of a cell's workload. Files of the same name get their place in the list.</summary>
     public static string WorkloadName(SweepPlan plan, int cell)
     {
         string[] names = [.. plan.Axes[0].Values.Select(value => Path.GetFileName(value))];
-        return names.Distinct().Count() == names.Length ? names[cell] : plan.Axes[0].Values[cell];
+        return names.Count(names[cell].Equals) == 1 ? names[cell] : $"{names[cell]} ({cell + 1})";
     }
 
     private static IEnumerable<string> Settings(IEnumerable<Findings> runs) => runs

@@ -16,7 +16,7 @@ internal sealed class WorkloadFigures
     private const double SymbolDistance = 0.6;
 
     private static readonly string[] CostKeys =
-        [Metrics.TotalCpu, "sent_bytes_per_op", Metrics.StoredTotal, Metrics.Memory];
+        [Metrics.TotalCpu, "sent_bytes_per_op", OverviewRow.DataMemory, Metrics.Memory];
 
     private readonly SweepModel model;
     private readonly int cell;
@@ -213,7 +213,7 @@ internal sealed class WorkloadFigures
         string[] words = [.. model.Plan.Axes[0].Values.Select(SweepModel.FileWord)];
         bool isUnique = words.Count(word => word.Equals(words[cell], StringComparison.OrdinalIgnoreCase)) == 1;
         string file = $"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}";
-        string conditions = SweepText.ShortConditions([.. model.AllRuns.Where(run => run.Cell == cell)]);
+        string conditions = SweepText.ShortConditions(model.Plan, [.. model.AllRuns.Where(run => run.Cell == cell)]);
         return new Chart(file, $"{Workload}: {title}", $"{Workload}; {conditions}.", panels, columns)
         {
             IsForPrint = true, IsWide = true, Note = method,

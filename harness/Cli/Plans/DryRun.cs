@@ -122,7 +122,7 @@ internal static class DryRun
         if (options.Rounds.Count > 0)
         {
             count = "repeated in rounds until the result is conclusive or --budget is spent; each round has its own seed";
-            seconds = Math.Max(seconds, options.BudgetNanos / 1e9);
+            seconds = Math.Max(seconds / options.Cells.Count, options.BudgetNanos / 1e9);
         }
 
         var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));

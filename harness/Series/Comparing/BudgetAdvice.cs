@@ -9,6 +9,9 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Warns if a comparison's budget allows too few pairs for a verdict. Returns null otherwise.</summary>
 internal static class BudgetAdvice
 {
+    /// <summary>One pair for every row of an overview takes about as long as this many rounds with kills.</summary>
+    public const int KillRoundsPerOverview = 3;
+
     /// <summary>An optimistic time for starting, loading and checking a cluster.</summary>
     private const double SetupSeconds = 2;
 
@@ -41,7 +44,7 @@ internal static class BudgetAdvice
         var trial = plan.WhyWhole is null ? Seconds(RoundKind.Trial) : 0;
         if (plan.Kills is not { } kills)
         {
-            return (trial, Seconds(RoundKind.Main));
+            return (trial, plan.Kinds.Where(kind => kind != RoundKind.Soak).Sum(Seconds));
         }
 
         var declared = kills.HitsLeader ? plan.DeclaredFailoverNanos / 1e9 : 0;

@@ -22,9 +22,9 @@ internal sealed class CellRounds
     {
         _options = options;
         _cell = cell;
-        _rules = rules;
         _series = series;
         var plan = options.Rounds[cell];
+        _rules = rules with { IsOverview = plan.IsOverview };
         var cellsLeft = options.Cells.Count - cell;
         _rounds = new RoundSeries(
             plan, (side, round) => options.RunOf(cell, side, plan.Sides[side].Seed + (ulong)round), series)
@@ -125,7 +125,8 @@ internal sealed class CellRounds
     private void AdviseOnBudget(TimeSpan start, TimeSpan round)
     {
         var cells = _options.Cells.Count;
-        if (BudgetAdvice.Of(_options.BudgetNanos, cells * start.TotalSeconds, cells * round.TotalSeconds) is { } advice)
+        var seconds = cells * (_rules.IsOverview ? BudgetAdvice.KillRoundsPerOverview : 1) * round.TotalSeconds;
+        if (BudgetAdvice.Of(_options.BudgetNanos, cells * start.TotalSeconds, seconds) is { } advice)
         {
             _series.View.Note(advice);
         }

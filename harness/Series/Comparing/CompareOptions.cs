@@ -127,7 +127,11 @@ internal sealed record CompareOptions
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
 
-        var plan = new SweepPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)]);
+        var plan = new SweepPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)])
+        {
+            HasStoresInPaths = isList && spec.Get(Flags.Kill) > 0 && !spec.IsExplicit(Flags.KillRole)
+                && !spec.Has(CompareFlags.Programs) && sides.Count > 1 && systems.Exists(each => each.Facts.HasLeader),
+        };
         RunRequest RunOf(int cell, int side, ulong? seed)
         {
             Variant[] variants = [sides[side], .. cells[cell]];

@@ -147,6 +147,30 @@ public sealed class WorkloadListTests : IDisposable
         Assert.Equal(0.05, families[false].Sum(outcome => 1 / outcome.Needed), 6);
     }
 
+    [Theory]
+    [InlineData("--repeat=2")]
+    [InlineData("--budget=100s")]
+    public async Task An_answer_from_too_few_runs_says_so_instead_of_denying_an_advantage(string option)
+    {
+        await CompareAsync("--workload", "a,d", option);
+
+        Assert.Contains("There were too few runs", _runs.Output, StringComparison.Ordinal);
+        Assert.DoesNotContain("No advantage", _runs.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--kill=2", "a-raft-ecc")]
+    [InlineData("--kill=2 --repeat=1", "a-raft-ecc")]
+    [InlineData("--kill=0", "a")]
+    public async Task Each_comparison_keeps_its_released_directory_also_when_it_is_redrawn(string options, string name)
+    {
+        await CompareAsync(["--workload", "a,d", .. options.Split(' ')]);
+
+        SweepReport.Rewrite(DirectoryPath, painter: null);
+
+        Assert.Equal(name, Path.GetFileName(Assert.Single(Directory.GetDirectories(DirectoryPath, "a*"))));
+    }
+
     [Fact]
     public async Task A_running_store_is_not_saturated()
     {

@@ -17,12 +17,12 @@ internal sealed record OverviewFigure(OverviewRow Row, string Workload, Comparis
 /// Collects the main figures of one candidate against the baseline, for all workloads of a list. Every figure is an
 /// outcome of that workload's comparison, so the report cannot contradict the pages to which it links.
 /// </summary>
-internal sealed class Overview
+internal sealed class WorkloadOverview
 {
     /// <summary>The position of the rows that appear only if they have something to say.</summary>
     private const int OfExtras = 9;
 
-    private Overview(SweepModel model, int side)
+    private WorkloadOverview(SweepModel model, int side)
     {
         Baseline = model.Plan.Sides[0];
         Candidate = model.Plan.Sides[side];
@@ -45,9 +45,18 @@ internal sealed class Overview
     /// <summary>The figures in the order of their rows.</summary>
     public IReadOnlyList<OverviewFigure> Figures { get; }
 
-    /// <summary>Returns an overview for each candidate that has a usable pair of runs.</summary>
-    public static Overview[] Of(SweepModel model) =>
-        [.. model.Sides.Skip(1).Select(side => new Overview(model, side)).Where(each => each.Pairs.Count > 0)];
+    /// <summary>
+    /// Returns an overview for each candidate that has a usable pair of runs. Another store comes before a variant of
+    /// the baseline.
+    /// </summary>
+    public static WorkloadOverview[] Of(SweepModel model) =>
+    [
+        .. from side in model.Sides.Skip(1)
+           let overview = new WorkloadOverview(model, side)
+           where overview.Pairs.Count > 0
+           orderby overview.Pairs[0].Pair.Runs.DistinctBy(run => run.Run.Manifest.Strategy).Count() descending
+           select overview,
+    ];
 
     private static IEnumerable<OverviewFigure> FiguresOf(string workload, ComparisonModel pair)
     {
