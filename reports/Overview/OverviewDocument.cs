@@ -83,7 +83,7 @@ internal static class OverviewDocument
         from cell in plan.RulesOfCells.Index()
         from caution in cell.Item.Cautions
         group SweepText.WorkloadName(plan, cell.Index) by caution into same
-        select $"Workload {PlainAnswer.List([.. same])}, {same.Key}";
+        select $"{(same.Count() == 1 ? "Workload" : "Workloads")} {PlainAnswer.List([.. same])}, {same.Key}";
 
     /// <summary>The note on the peak throughput says whether the client set it, which is no flaw there.</summary>
     private static Summary WithoutClientLimit(RunData run) => run.Manifest.Round == RoundKind.Saturation

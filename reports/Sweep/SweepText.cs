@@ -59,6 +59,7 @@ internal static class SweepText
             from part in cell.Select(run => Parts(run.Run.Manifest)).Aggregate((common, next) => common.Intersect(next))
             where part.Length > 0
             group WorkloadName(plan, cell.Key) by part into names
+            orderby names.Count() == cells.Length descending
             select names.Key + (names.Count() == cells.Length ? "" : $" in {List([.. names])}");
         IEnumerable<string> faults = usable.SelectMany(KillWave.Of).Take(1).Select(Faults);
         int disturbed = usable.Count(run => run.Summary.IsDisturbed);
