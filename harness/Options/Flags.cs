@@ -226,8 +226,22 @@ internal static class Flags
 
     public static readonly Flag<string?> App = Maybe(OfLoad, Passwords.RequestOption, new ValueForm<string>(
             "REQUEST|FILE", ReadApp, text => [text]),
-        "Measures your application too, with 20 requests a second: a URL, a method and a URL such as "
+        "Measures your application too, with up to 20 requests a second: a URL, a method and a URL such as "
         + "\"POST http://app:8080/orders\", or a .http file.");
+
+    public static readonly Flag<IReadOnlyList<string>> AppRequests = Add(OfLoad, "--app-request",
+        Forms.Text("").List("NAME,..."),
+        "Chooses from the .http file, by name, title or number: a login if any, the write, and its read if any.", []);
+
+    public static readonly Flag<string?> AppExpect = Maybe(OfLoad, "--app-expect", Forms.Text("TEXT"),
+        "Text that the application's successes contain.", "an answer like those before the fault");
+
+    public static readonly Flag<int> AppRate = Add(OfLoad, "--app-rate", Forms.Number(2, 200),
+        "Requests per second to the application.", 20, "20, or half of what it serves");
+
+    public static readonly Flag<string?> AppTrust = Maybe(OfLoad, "--app-trust", new ValueForm<string>(
+            "FILE|any", (text, directory) => text == "any" ? text : Forms.ExistingFile("").Read(text, directory), text => [text]),
+        "Trusts the application's certificate, or its authority, in this PEM file; any skips the check.");
 
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),
         "Length of the warm-up before the measurement phase.", 5_000_000_000);
@@ -413,11 +427,14 @@ internal static class Flags
 
     /// <summary>The options that no series of runs has.</summary>
     public static Flag[] OfSingleRun =>
-        [UntilInterrupted, App, Failovers, FailoverBy, Trigger, .. In(OfUpgrade), .. OfSummary];
+        [UntilInterrupted, App, .. OfApp, Failovers, FailoverBy, Trigger, .. In(OfUpgrade), .. OfSummary];
 
     public static Flag[] In(params string[] sections) => [.. s_all.Where(f => sections.Contains(f.Section))];
 
     public static Flag? Find(string name) => s_all.Find(flag => flag.Names.Contains(name));
+
+    /// <summary>The options that mean nothing without <c>--app</c>.</summary>
+    public static Flag[] OfApp => [AppRequests, AppExpect, AppRate, AppTrust];
 
     private static string ReadApp(string text, string directory)
     {

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Net;
+using System.Net.Security;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Load.App;
 using Testbed.Harness.Machine.Usage;
@@ -17,6 +18,12 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
 {
     private const int MaxFileKibibytes = 256;
 
+    /// <summary>The text that every success contains, or null if the run learns what a success looks like.</summary>
+    public string? Expected { get; init; }
+
+    /// <summary>The requests per second, or null if the run finds a rate that the application sustains.</summary>
+    public int? Rate { get; init; }
+
     /// <summary>Checks what needs neither the file nor the store.</summary>
     public static void Check(RunRequest run)
     {
@@ -24,6 +31,10 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
         {
             ThrowIf(!run.Store.MayHoldOthersKeys,
                 "--app needs the database that the application uses; give it with --compose, --service or --nodes URL", Flags.App);
+        }
+        else if (Array.Find(Flags.OfApp, run.Spec.IsMeant) is { } flag)
+        {
+            throw new UsageException($"{flag.Name} needs --app", flag);
         }
         else if (run.Thresholds.Limits.FirstOrDefault(each => each.Metric.Source == MetricSource.App) is { } limit)
         {
@@ -39,7 +50,7 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
             return null;
         }
 
-        var script = Parse(given);
+        var script = Parse(given, run.Spec.Get(Flags.AppRequests));
         ThrowIf(script.ReadBack is null && run.Thresholds.Limits.Any(each => each.Metric.Name == AppLimits.LostName),
             $"--limit {AppLimits.LostName} needs a .http file in --app, with a second request that reads an id back",
             Flags.Threshold);
@@ -54,7 +65,8 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
         if (run.Place.Containers is { } choice && run.UserPlatform is { } platform)
         {
             var all = await platform.ListAsync(choice, run.Place.NodeAccess, cancel);
-            foreach (var url in new[] { script.Probe.Sample, script.ReadBack?.Sample }.OfType<Uri>())
+            AppRequest?[] requests = [.. script.Preparations, script.Probe, script.ReadBack];
+            foreach (var url in requests.OfType<AppRequest>().Select(request => request.Sample))
             {
                 var address = AddressOf(url.IdnHost, url.Port);
                 var named = new ContainerNames(all).At(address);
@@ -69,7 +81,11 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
 
         // The containers of a scaled service take turns.
         uint turn = 0;
-        return new AppPlan(script, () => AppClient.Connect(Route, isRelayed));
+        var trust = TrustOf(run.Spec.Get(Flags.AppTrust));
+        return new AppPlan(script, () => AppTransport.Connect(Route, isRelayed, trust))
+        {
+            Expected = run.Spec.Get(Flags.AppExpect), Rate = run.Spec.Find(Flags.AppRate),
+        };
 
         DnsEndPoint Route(DnsEndPoint target)
         {
@@ -88,13 +104,20 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
     public IEnumerable<string> Describe(RunRequest run)
     {
         var load = run.Load;
-        var count = Units.Count((load.WarmupNanos + load.DurationNanos) / AppLog.IntervalNanos);
+        var rate = Rate ?? AppLog.RequestsPerSecond;
+        var count = Units.Count((long)((load.WarmupNanos + load.DurationNanos) / 1e9 * rate));
         var total = load.UntilInterrupted ? "until Ctrl-C" : $"about {count} in all, and more while the run waits";
         var harm = Script.OnlyReads ? "" : "; --clean-up cannot delete what they create";
-        yield return $"{AppLog.RequestsPerSecond} requests a second go to {Script.Describe(Script.Probe)}, {total}{harm}";
+        foreach (var request in Script.Preparations)
+        {
+            yield return $"{Script.Describe(request)} is sent once, and its cookies and values are kept";
+        }
+
+        yield return $"{(Rate is null ? "up to " : "")}{rate} requests a second go to {Script.Describe(Script.Probe)}, {total}{harm}";
         if (Script.ReadBack is { } read)
         {
-            yield return $"at the end, {Script.Describe(read)} reads each acknowledged id, {AppReader.Concurrency} at a time";
+            yield return $"{Script.Describe(read)} reads one write of {AppProber.WritesPerSpotCheck} at once, and "
+                + $"all at the end, {AppReader.Concurrency} at a time";
         }
 
         if (ReadOnlyNote is { } note)
@@ -107,20 +130,28 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
         : $"a {Script.Probe.Method} only reads, so it cannot show that the application fails to write; "
             + "give --app a request that writes, as in \"POST URL\"";
 
+    private static RemoteCertificateValidationCallback? TrustOf(string? given) => given switch
+    {
+        null => null,
+        AppTransport.TrustAny => (_, _, _, _) => true,
+        _ => AppTransport.Trusting(
+            UserTextFile.Read(given, TableLayout.Printable($"{AppTransport.TrustOption}: {given}"), MaxFileKibibytes)),
+    };
+
     private static string AddressOf(string host, int port) =>
         FormattableString.Invariant($"{(host.Contains(':', StringComparison.Ordinal) ? $"[{host.Trim('[', ']')}]" : host)}:{port}");
 
-    private static AppScript Parse(string given)
+    private static AppScript Parse(string given, IReadOnlyList<string> chosen)
     {
         var option = Flags.App.Name;
         if (Passwords.IsRequest(given))
         {
-            return new AppScript(option, [new HttpLine(option, given)], Environment.GetEnvironmentVariable, _ => "");
+            return new AppScript(option, [new(option, given)], chosen, Environment.GetEnvironmentVariable, _ => "");
         }
 
         var name = TableLayout.Printable($"{option}: {given}");
         var lines = HttpFile.Lines(name, UserTextFile.Read(given, name, MaxFileKibibytes));
-        return new AppScript(name, lines, Environment.GetEnvironmentVariable, body => UserTextFile.Read(
+        return new AppScript(name, lines, chosen, Environment.GetEnvironmentVariable, body => UserTextFile.Read(
             Path.Combine(Path.GetDirectoryName(given)!, body.Text),
             TableLayout.Printable($"{body.Place}: {body.Text}"), MaxFileKibibytes));
     }

@@ -38,8 +38,7 @@ public static class AppLimits
             : MetricValue.Without("complete measurement of " + Words);
     }
 
-    // Writes that were not read, or were read through a pool that is stuck on the old primary, may be lost too.
-    private static MetricValue LostOf(AppMetrics? app) => app is { IsStuck: false, Losses: { Unread: 0 } losses }
+    private static MetricValue LostOf(AppMetrics? app) => app is { IsLossExact: true, Losses: { } losses }
         ? new MetricValue((double)losses.Lost / losses.Acknowledged, "the application's share of lost writes")
         : MetricValue.Without("complete count of the application's lost writes");
 }

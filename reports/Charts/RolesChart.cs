@@ -23,6 +23,8 @@ internal static class RolesChart
     private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
     private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
     private static readonly Fill Lost = new("acknowledged, then lost", Tone.Ink, 0.75);
+    private static readonly Fill HarnessLost = Lost with { Name = "harness's lost writes" };
+    private static readonly Fill AppLost = new("application's lost writes", Tone.Blue, 0.9);
     private static readonly Fill AppDown = new("application down", Tone.Blue, 0.5);
     private static readonly Fill AppPartlyDown = new("partly down", Tone.Blue, 0.2);
 
@@ -83,7 +85,8 @@ internal static class RolesChart
 
         if (LossesOf(run) is [_, ..] losses)
         {
-            bands.AddRange(losses.Select(period => new Band(-ticks.Count, period, Lost, Label: "")));
+            Fill fill = run.Summary.App is null ? Lost : HarnessLost;
+            bands.AddRange(losses.Select(period => new Band(-ticks.Count, period, fill, Label: "")));
             ticks.Add(new Tick(-ticks.Count, "lost"));
         }
 
@@ -93,6 +96,13 @@ internal static class RolesChart
                 -ticks.Count, new Period(outage.StartNs, outage.EndNs), outage.IsPartial ? AppPartlyDown : AppDown, "")));
             labels.AddRange(AppLabels(app, findings.Clock, -ticks.Count, frame.X));
             ticks.Add(new Tick(-ticks.Count, "app"));
+        }
+
+        if (run.Summary.App?.Losses?.Periods is [_, ..] lostByApp)
+        {
+            bands.AddRange(lostByApp.Select(each =>
+                new Band(-ticks.Count, new Period(each.StartNs, each.EndNs + WindowSeries.WindowNs), AppLost, Label: "")));
+            ticks.Add(new Tick(-ticks.Count, "app lost"));
         }
 
         bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
@@ -131,8 +141,9 @@ internal static class RolesChart
         {
             double start = Math.Max(x.Min, findings.Clock.Seconds(outage.StartNs));
             double until = i + 1 < labelled.Count ? findings.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
+            string whose = findings.Run.Summary.App is null ? "" : " of the harness";
             string bound = findings.Run.Summary.Check.IsLossExact ? "" : "at least ";
-            string text = Units.Nanos(outage.WriteNs) + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")} lost" : "");
+            string text = Units.Nanos(outage.WriteNs) + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")}{whose} lost" : "");
             if (until - start >= MinLabelledShare * (x.Max - x.Min))
             {
                 yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)

@@ -11,11 +11,12 @@ internal static class AnswerNews
         Summary summary = findings.Run.Summary;
         CheckMetrics check = summary.Check;
         long lost = findings.LostWrites ?? 0;
+        string whose = summary.App is null ? "" : " in the harness's own load";
         if (lost > 0)
         {
             string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
             place += summary.FreshWrites?.Lost == lost ? ", but only over new connections" : "";
-            string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + place;
+            string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + whose + place;
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
         }
 
@@ -28,7 +29,7 @@ internal static class AnswerNews
         if (findings.PossiblyLostWrites > 0)
         {
             string noun = lost > 0 ? "more write" : "acknowledged write";
-            yield return new News(NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost");
+            yield return new News(NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost" + whose);
         }
 
         bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };
@@ -43,7 +44,7 @@ internal static class AnswerNews
         if (wasDown && findings.LostWrites == 0 && isClean)
         {
             string text = check.IsLossExact ? "No acknowledged write was lost" : "No lost write was seen";
-            text += summary.App is null ? "" : " in the harness's own load";
+            text += whose;
             if (summary.FinalState is { Leadership: Leadership.TooManyPrimaries })
             {
                 text += " so far, but a primary that steps down will discard those that only it has";

@@ -1,4 +1,5 @@
 using System.Text.RegularExpressions;
+using Testbed.Faults;
 using Testbed.Results;
 using static Testbed.Reports.AppWords;
 
@@ -29,7 +30,7 @@ internal static partial class AppNews
     }
 
     public static IEnumerable<News> Of(Findings findings) =>
-        findings.Run.Summary.App is { } app ? OfOutages(app, findings).Concat(OfLosses(app)) : [];
+        findings.Run.Summary.App is { } app ? [.. OfOutages(app, findings), .. OfLosses(app), .. Doubts(app, findings)] : [];
 
     public static IEnumerable<KeyTile> Tiles(Summary summary)
     {
@@ -37,6 +38,13 @@ internal static partial class AppNews
         {
             string bound = worst.IsBack ? "" : "at least; ";
             yield return new KeyTile("application down", Units.Nanos(worst.DownNs), $"{bound}back: {Outcome(worst)}");
+        }
+
+        if (summary.App is { Losses: { } losses } app)
+        {
+            string bound = app.IsLossExact ? "" : "at least; ";
+            yield return new KeyTile(
+                "application's lost writes", Units.Count(losses.Lost), $"{bound}of {Units.Count(losses.Acknowledged)} acknowledged");
         }
     }
 
@@ -50,8 +58,9 @@ internal static partial class AppNews
 
         // The table of failovers has its own columns.
         IEnumerable<string> incidents = RunDocument.Few(findings.Series is null ? app.Recoveries : [], Line, "summary.json", max);
-        return new Labelled(
-            "app", [$"{app.Request}: {Units.Count(app.Succeeded)} of {Units.Count(app.Sent, "request")} succeeded", .. incidents]);
+        string count = $"{app.Request}: {Units.Count(app.Succeeded)} of {Units.Count(app.Sent, "request")} succeeded";
+        string[] advice = PassedOnlyKills(app, findings) ? ["to look for a stuck pool: " + OtherFault(findings)] : [];
+        return new Labelled("app", [count, .. incidents, .. advice]);
 
         string Line(AppRecovery each) => $"{Incident(each, findings)}: down for {Down(each)}, the database for "
             + $"{DatabaseDown(each, findings)}; came back: {Outcome(each)}";
@@ -81,13 +90,42 @@ internal static partial class AppNews
         }
         else if (back.Count == app.Recoveries.Count && app.Health is AppHealth.Steady or AppHealth.Serving)
         {
-            yield return new News(NewsRank.Outage, "The application had no outage" + (app.OnlyReads ? ", but its request only reads" : ""));
+            string text = app.KnowsOnlyStatus ? "The application's status showed no outage" : "The application had no outage";
+            yield return new News(NewsRank.Outage, text + (app.OnlyReads ? ", but its request only reads" : ""));
+        }
+    }
+
+    /// <summary>Says what the run could not have seen.</summary>
+    private static IEnumerable<News> Doubts(AppMetrics app, Findings findings)
+    {
+        if (app is { KnowsOnlyStatus: true, IsStuck: false })
+        {
+            yield return new News(NewsRank.Aftermath, "Only the status of its answers was checked; --app-expect checks their text");
         }
 
-        if (app.Recoveries.FirstOrDefault(each => !each.IsBack) is { } unknown && findings.Run.Summary.Verdict.Counts())
+        if (app.RequestsPerSecond is < AppLog.RequestsPerSecond and int rate)
         {
-            yield return new News(NewsRank.Outage, $"The application's outage at {Incident(unknown, findings)} could not be measured");
+            yield return new News(NewsRank.Aftermath,
+                $"It got only {rate} requests a second, so its outages are known to {Units.Micros(1e6 / rate)}");
         }
+
+        if (PassedOnlyKills(app, findings))
+        {
+            yield return new News(NewsRank.Aftermath, "A kill closes all connections, so a pool that stays on the old primary was not tested");
+        }
+    }
+
+    private static bool PassedOnlyKills(AppMetrics app, Findings findings) =>
+        !app.IsStuck && findings.Run.Summary.Verdict.Counts() && findings.Faults.Count > 0
+        && findings.Faults.All(fault => FaultKinds.All.Any(kind => kind.Name == fault.Kind && kind.EndsNode));
+
+    /// <summary>Only containers of Docker can always be paused.</summary>
+    private static string OtherFault(Findings findings)
+    {
+        Manifest run = findings.Run.Manifest;
+        return findings.Series is not null && run.ClusterFacts.ContainsKey("containers") && !run.HasRelay
+            ? $"harness rerun {run.RunId} --failover-by pause"
+            : "test a planned switchover, with --trigger \"COMMAND\" in place of the kills";
     }
 
     private static IEnumerable<News> OfLosses(AppMetrics app)
@@ -102,14 +140,21 @@ internal static partial class AppNews
         List<News> news = [];
         if (losses.Lost > 0)
         {
-            news.Add(new News(NewsRank.WrongAnswer,
-                losses.Lost == 1 ? $"1 of the {answered} is gone" : $"{Units.Count(losses.Lost)} {answered} are gone"));
+            string gone = losses.Lost == 1 ? $"1 of the {answered} is gone" : $"{Units.Count(losses.Lost)} {answered} are gone";
+            string never = losses.NeverStored == 0 ? "" : $"; {Units.Count(losses.NeverStored)} of them were never stored";
+            news.Add(new News(NewsRank.WrongAnswer, $"In the application, {Bound(app)}{gone}{never}"));
         }
 
         if (losses.Unread > 0)
         {
             news.Add(new News(NewsRank.Outage,
                 $"{Units.Count(losses.Unread)} of the {Units.Count(losses.Acknowledged)} {answered} could not be read back"));
+        }
+
+        if (losses.IsUnproven)
+        {
+            news.Add(new News(NewsRank.Outage, "The application's losses may be higher, because its read does not show "
+                + "whose record it found; write {{$guid}} into a field that the read returns"));
         }
 
         // A stuck pool reads from the old primary, which may be the only node that has a write.

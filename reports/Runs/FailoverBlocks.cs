@@ -22,7 +22,7 @@ internal static class FailoverBlocks
             .Number("longest piece", each => LongestPiece(each, findings))
             .Number("app down", each => AppWords.Down(AppAt(each)))
             .Text("app back", each => AppWords.Outcome(AppAt(each)))
-            .Number("lost writes", each => Lost(each, findings))
+            .Number(findings.Run.Summary.App is null ? "lost writes" : "harness lost", each => Lost(each, findings))
             .Number("rejoined after", each => After(each, each.RejoinedNs));
         string[] remarks = all.Count <= maxRows ? []
             : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];

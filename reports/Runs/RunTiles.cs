@@ -23,7 +23,8 @@ internal static class RunTiles
             _ when findings.Run.Manifest.Load.HasStages => [.. Recovery(findings), lost, .. Incidents(findings)],
             _ =>
             [
-                Goodput(findings), .. OfWorkload(findings), .. Tails(findings), lost, .. Incidents(findings),
+                Goodput(findings), .. OfWorkload(findings), .. Tails(findings),
+                .. AppNews.Tiles(findings.Run.Summary), lost, .. Incidents(findings),
                 .. findings.Run.Summary.Network is null ? Costs(findings) : Network(findings),
             ],
         });
@@ -187,7 +188,7 @@ internal static class RunTiles
             context += $", {Units.Count(check.UnreadWrites.Value)} never read";
         }
 
-        return new("lost writes", LossText.Count(findings), context);
+        return new(findings.Run.Summary.App is null ? "lost writes" : "harness's lost writes", LossText.Count(findings), context);
     }
 
     /// <summary>Returns the longest incident, unless the banner opens with it, and the availability of keys.</summary>

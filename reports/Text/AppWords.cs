@@ -22,6 +22,9 @@ public static class AppWords
         _ => "unknown",
     };
 
+    /// <summary>Returns the words before a count of lost writes that is only a lower bound.</summary>
+    public static string Bound(AppMetrics app) => app.IsLossExact ? "" : "at least ";
+
     /// <param name="isCutShort">True if failovers were left out because the application was not steady.</param>
     public static IEnumerable<Cause> Causes(AppMetrics app, bool isCutShort)
     {
@@ -35,6 +38,8 @@ public static class AppWords
                 new(CauseKind.AppNotTested, $"the application began to fail before any fault: it {app.LastFailure}"),
             _ when isCutShort => new(CauseKind.AppNotTested, "failovers were left out, because " + Unsteady),
             AppHealth.Unclear => new(CauseKind.PartlyJudged, Unsteady + ", too soon to judge it"),
+            _ when app.Recoveries.Any(each => !each.IsBack) =>
+                new(CauseKind.PartlyJudged, "an outage of the application could not be measured"),
             _ => null,
         };
         if (ofHealth is not null)
@@ -44,7 +49,7 @@ public static class AppWords
 
         if (app.Losses is { Lost: > 0 } losses)
         {
-            yield return new Cause(CauseKind.AppLostWrites, $"the application lost {Units.Count(losses.Lost, "write")}");
+            yield return new Cause(CauseKind.AppLostWrites, $"the application lost {Bound(app)}{Units.Count(losses.Lost, "write")}");
         }
     }
 }

@@ -12,7 +12,7 @@ public static class AppJudge
     /// <param name="calls">See <see cref="AppLog"/>.</param>
     /// <param name="plansFaults">True if the run was meant to have faults, even if it made none.</param>
     public static AppMetrics Of(
-        string request, IReadOnlyList<AppCall> calls, long endNanos, IReadOnlyList<AppIncident> faults,
+        string request, IReadOnlyList<AppCall> calls, int rate, long endNanos, IReadOnlyList<AppIncident> faults,
         IReadOnlyList<Outage> database, bool plansFaults)
     {
         List<Part> causes =
@@ -22,7 +22,7 @@ public static class AppJudge
         ];
         var calmUntil = causes.Where(part => part.Database is not { IsStall: true })
             .Min(part => (long?)part.Time.From) ?? endNanos;
-        var log = new AppLog(calls, calmUntil, endNanos);
+        var log = new AppLog(calls, calmUntil, endNanos, rate);
         var own = OutagesOf(log, database, [.. causes.Select(part => part.Time.From)]);
         var effects = own.Select(outage => new Part(new Period(outage.StartNs, outage.EndNs)) { App = outage });
         var episodes = Episodes(causes.Concat(effects), log.SlowNanos);
@@ -46,6 +46,7 @@ public static class AppJudge
         var recoveries = episodes.Select(parts => Describe(parts, log, gaps, IsOpen(parts) ? health : null));
         return new AppMetrics(request, health, endNanos, [.. recoveries])
         {
+            RequestsPerSecond = rate,
             Sent = calls.Count,
             Succeeded = calls.Count(call => call.IsOk),
             RateLimited = calls.Count(call => call.Reply == AppReply.RateLimited),
@@ -57,7 +58,7 @@ public static class AppJudge
         {
             var before = faults.Min(fault => fault.Time.From) - log.SlowNanos;
             return own[^1].StartNs < before && calls.Where(call => call.SentNanos < before).ToList() is [_, ..] early
-                && new AppLog(early, calmUntil, before).Health is not (AppHealth.Steady or AppHealth.Serving);
+                && new AppLog(early, calmUntil, before, rate).Health is not (AppHealth.Steady or AppHealth.Serving);
         }
 
         // The application cannot be blamed until it has had the time to notice that the database is back.
@@ -140,7 +141,7 @@ public static class AppJudge
             _ when health is not null || !wasSeen => AppOutcome.Unknown,
             _ => down - databaseDown > LaterNanos ? AppOutcome.Later : AppOutcome.WithDatabase,
         };
-        var failed = outages.Sum(each => log.FailedIn(new Period(each.StartNs - AppLog.IntervalNanos, each.EndNs)));
+        var failed = outages.Sum(each => log.FailedIn(new Period(each.StartNs - log.IntervalNanos, each.EndNs)));
         int[] faultIds = [.. parts.Select(part => part.FaultId).OfType<int>()];
         return new AppRecovery(parts[0].Time.From, faultIds, outcome, down, databaseDown, failed, outages);
 

@@ -24,9 +24,8 @@ public readonly record struct AppCall(long SentNanos, long TookNanos, AppReply R
 /// <summary>The requests to the application, reduced to those that show whether it could serve.</summary>
 public sealed class AppLog
 {
+    /// <summary>The rate for an application that sustains it.</summary>
     public const int RequestsPerSecond = 20;
-
-    public const long IntervalNanos = 1_000_000_000 / RequestsPerSecond;
 
     private const long BaselineNanos = 10_000_000_000;
 
@@ -46,8 +45,10 @@ public sealed class AppLog
 
     /// <param name="calls">The requests in the order of sending, from the time when the application served.</param>
     /// <param name="calmUntilNanos">The time of the first fault or outage of the database.</param>
-    public AppLog(IReadOnlyList<AppCall> calls, long calmUntilNanos, long nowNanos)
+    /// <param name="rate">The requests per second.</param>
+    public AppLog(IReadOnlyList<AppCall> calls, long calmUntilNanos, long nowNanos, int rate)
     {
+        IntervalNanos = 1_000_000_000 / rate;
         Within = new Period(calls[0].SentNanos, nowNanos);
         var baselineEnd = Math.Min(Within.From + BaselineNanos, calmUntilNanos);
         var usual = calls.TakeWhile(call => call.SentNanos < baselineEnd).Where(call => call.IsOk)
@@ -65,6 +66,24 @@ public sealed class AppLog
     }
 
     public Period Within { get; }
+
+    /// <summary>The time between two requests.</summary>
+    public long IntervalNanos { get; }
+
+    /// <summary>True if few of the recent requests failed or were slow.</summary>
+    public bool IsMostlyServing => ServiceRules.IsServing(_recent.Count, Affected);
+
+    /// <summary>True if the latest answers took much longer than the first ones, as when a queue grows.</summary>
+    public bool IsFallingBehind
+    {
+        get
+        {
+            const int Count = 10;
+            var times = _judged.Where(call => call.IsOk).Select(call => call.TookNanos).ToList();
+            return times.Count >= 2 * Count
+                && times.TakeLast(Count).Min() > times.Take(Count).Order().ElementAt(Count / 2) + Outage.CalmNanos;
+        }
+    }
 
     /// <summary>The latency above which a request has waited for something unusual.</summary>
     public long SlowNanos { get; }
@@ -100,6 +119,8 @@ public sealed class AppLog
         where pair.Second.SentNanos - pair.First.SentNanos > 5 * IntervalNanos
         let answered = pair.Second.IsOk && pair.Second.TookNanos < SlowNanos ? pair.Second.TookNanos : 0
         select new Period(pair.First.SentNanos + IntervalNanos, pair.Second.SentNanos + answered));
+
+    private int Affected => _recent.Count(call => !call.IsOk || call.TookNanos >= SlowNanos);
 
     /// <summary>
     /// Leaves out the requests whose wait or failure a stall of the harness's own way explains. The first one stays,
@@ -245,9 +266,8 @@ public sealed class AppLog
         }
 
         // Stray failures are normal only for an application that had some before.
-        var affected = _recent.Count(call => !call.IsOk || call.TookNanos >= SlowNanos);
-        var isAsBefore = _baseline.Exists(call => !call.IsOk) && ServiceRules.IsServing(_recent.Count, affected);
-        return affected == 0 || isAsBefore ? AppHealth.Steady : AppHealth.Serving;
+        var isAsBefore = _baseline.Exists(call => !call.IsOk) && IsMostlyServing;
+        return Affected == 0 || isAsBefore ? AppHealth.Steady : AppHealth.Serving;
     }
 
     /// <summary>Counts runs of failures, so that an outage which has just ended counts only once.</summary>

@@ -46,6 +46,12 @@ public sealed record AppMetrics(string Request, AppHealth Health, long EndNs, IR
     /// <summary>True if the method of the request is one that does not write.</summary>
     public bool OnlyReads { get; init; }
 
+    /// <summary>True if nothing but the status distinguished a success from an error.</summary>
+    public bool KnowsOnlyStatus { get; init; }
+
+    /// <summary>The rate of the requests, which limits the precision of an outage. Null before 0.11.0.</summary>
+    public int? RequestsPerSecond { get; init; }
+
     public long Sent { get; init; }
 
     public long Succeeded { get; init; }
@@ -66,6 +72,13 @@ public sealed record AppMetrics(string Request, AppHealth Health, long EndNs, IR
     /// <summary>True if the application stayed down, wholly or in part.</summary>
     [JsonIgnore]
     public bool IsStuck => Health is AppHealth.Partial or AppHealth.Down;
+
+    /// <summary>
+    /// False if more writes may be lost: some were not read, their records may be others', or they were read through a
+    /// pool that is stuck on the old primary.
+    /// </summary>
+    [JsonIgnore]
+    public bool IsLossExact => !IsStuck && Losses is { Unread: 0, IsUnproven: false };
 
     public AppRecovery? RecoveryFrom(int faultId) =>
         Recoveries.FirstOrDefault(each => each.FaultIds.Contains(faultId));
@@ -89,7 +102,19 @@ public sealed record AppOutage(long StartNs, long EndNs, bool IsPartial);
 /// <param name="Status">The HTTP status with which it usually acknowledged them.</param>
 /// <param name="Unread">The writes whose reads failed, and which may be lost too.</param>
 /// <param name="LostIds">The first few of the lost ids, if the harness chose them.</param>
-public sealed record AppLosses(long Acknowledged, int Status, long Lost, long Unread, IReadOnlyList<string> LostIds);
+public sealed record AppLosses(long Acknowledged, int Status, long Lost, long Unread, IReadOnlyList<string> LostIds)
+{
+    /// <summary>True if a record that was found may be another client's, so that the count is a lower bound.</summary>
+    public bool IsUnproven { get; init; }
+
+    /// <summary>The lost writes that were missing as soon as they had been acknowledged.</summary>
+    public long NeverStored { get; init; }
+
+    /// <summary>The periods in which the lost writes were sent. Null before 0.11.0.</summary>
+    public IReadOnlyList<AppLossPeriod>? Periods { get; init; }
+}
+
+public sealed record AppLossPeriod(long StartNs, long EndNs);
 
 internal sealed class AppEnumConverter<T>()
     : JsonStringEnumConverter<T>(JsonNamingPolicy.SnakeCaseLower, allowIntegerValues: false)

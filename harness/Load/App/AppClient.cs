@@ -1,28 +1,16 @@
 using System.Net;
-using System.Net.Sockets;
+using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Testbed.Harness.Machine.Timing;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Load.App;
 
-/// <summary>Returns the address at which this machine reaches a host and port that a request names.</summary>
-internal delegate DnsEndPoint AppRoute(DnsEndPoint named);
-
-/// <param name="Words">The application's reaction, as in <see cref="AppMetrics.LastFailure"/>.</param>
-internal sealed record AppAnswer(AppReply Reply, string Words, int Status = 0)
-{
-    /// <summary>The id or the path that the application returned for a write, or null.</summary>
-    public string? Returned { get; init; }
-
-    /// <summary>True if it says that there is no such record, by its status or by an empty result.</summary>
-    public bool IsAbsent { get; init; }
-}
-
-/// <summary>Sends the requests of <c>--app</c>, and classifies the answers.</summary>
+/// <summary>Sends the requests of <c>--app</c>, and classifies the answers by their status.</summary>
 /// <param name="redact">Hides the run's other passwords, which an error of the application may quote.</param>
 internal sealed partial class AppClient(
     AppScript script, HttpMessageHandler handler, TimeProvider time, Func<string, string> redact) : IDisposable
@@ -34,41 +22,16 @@ internal sealed partial class AppClient(
     private const int MaxQuotedChars = 160;
 
     private readonly HttpMessageInvoker _http = new(handler);
+    private readonly AppSession _session = new();
 
-    /// <param name="isRelayed">True if each new connection starts a process, so that 20 a second are too many.</param>
-    public static HttpMessageHandler Connect(AppRoute route, bool isRelayed) => new SocketsHttpHandler
+    /// <param name="followsForm">True to check that the page after a form's redirect is no login page.</param>
+    public async Task<AppAnswer> SendAsync(
+        AppRequest request, AppValues values, CancellationToken cancel, bool followsForm = false)
     {
-        AllowAutoRedirect = false,
-        UseCookies = false,
-        UseProxy = false,
-        AutomaticDecompression = DecompressionMethods.All,
-        RequestHeaderEncodingSelector = (_, _) => Encoding.UTF8,
-        ConnectTimeout = Timeout,
-
-        // A lasting connection would reach only one of the application's processes, and so only one pool. A request
-        // could also fail because the server was just closing it.
-        PooledConnectionLifetime = isRelayed ? Timeout : TimeSpan.Zero,
-        ConnectCallback = async (context, cancel) =>
-        {
-            var socket = new Socket(SocketType.Stream, ProtocolType.Tcp) { NoDelay = true };
-            try
-            {
-                await socket.ConnectAsync(route(context.DnsEndPoint), cancel);
-                return new NetworkStream(socket, ownsSocket: true);
-            }
-            catch
-            {
-                socket.Dispose();
-                throw;
-            }
-        },
-    };
-
-    public async Task<AppAnswer> SendAsync(AppRequest request, AppValues values, CancellationToken cancel)
-    {
+        values = values with { Session = _session.Values };
         try
         {
-            return await time.WithinAsync(Timeout, limit => FollowAsync(request, values, limit), cancel)
+            return await time.WithinAsync(Timeout, limit => FollowAsync(request, values, followsForm, limit), cancel)
                 ?? new AppAnswer(AppReply.Failed, "gives no answer");
         }
         catch (Exception e) when (e is HttpRequestException or IOException or InvalidDataException or FormatException)
@@ -79,8 +42,29 @@ internal sealed partial class AppClient(
                     or HttpRequestError.SecureConnectionError,
             };
             var what = isUnreachable ? "cannot be reached" : "breaks off its answer";
-            return new AppAnswer(AppReply.Failed, $"{what}: {Shorten(e.GetBaseException().Message)}");
+            var advice = e.InnerException is AuthenticationException
+                ? $"; for a self-signed certificate, give {AppTransport.TrustOption} FILE" : "";
+            return new AppAnswer(AppReply.Failed, $"{what}: {Shorten(e.GetBaseException().Message)}{advice}");
         }
+    }
+
+    /// <summary>Sends a request that comes before the load, such as a login, and keeps what it brings.</summary>
+    public async Task<AppAnswer> PrepareAsync(AppRequest request, CancellationToken cancel)
+    {
+        var answer = await SendAsync(request, new AppValues(Guid.NewGuid(), time.GetUtcNow()), cancel);
+        if (!answer.IsOk)
+        {
+            return answer;
+        }
+
+        foreach (var (path, value) in answer.Values)
+        {
+            _session.Keep(HttpVariables.KeyOf(request.Written, path), value);
+        }
+
+        return script.PathsUsedOf(request).FirstOrDefault(path => !answer.Values.ContainsKey(path)) is { } missing
+            ? answer with { Reply = AppReply.Denied, Lead = $"{answer.Lead} without a value at {missing}" }
+            : answer;
     }
 
     public void Dispose() => _http.Dispose();
@@ -122,8 +106,10 @@ internal sealed partial class AppClient(
         }
     }
 
-    private async Task<AppAnswer> FollowAsync(AppRequest request, AppValues values, CancellationToken cancel)
+    private async Task<AppAnswer> FollowAsync(
+        AppRequest request, AppValues values, bool followsForm, CancellationToken cancel)
     {
+        var isPreparation = script.Preparations.Contains(request);
         Uri? target = null;
         AppAnswer? ofForm = null;
         for (var redirects = 0; redirects <= MaxRedirects; redirects++)
@@ -134,13 +120,15 @@ internal sealed partial class AppClient(
                 return new AppAnswer(AppReply.Failed, $"points to another host, which is not followed: {Place(target)}");
             }
 
+            _session.AddCookies(message);
             using var response = await _http.SendAsync(message, cancel);
             var body = await ReadAsync(response.Content, cancel);
             var status = (int)response.StatusCode;
             var url = message.RequestUri!;
+            _session.KeepCookies(url, isPreparation ? Header(response, "Set-Cookie") : []);
             var isRedirect = status is 301 or 302 or 303 or 307 or 308
                 && Uri.TryCreate(url, Header(response, "Location").FirstOrDefault(), out target);
-            var isLoginForm = redirects > 0 && !isRedirect && PasswordField().IsMatch(body);
+            var isLoginForm = redirects > 0 && !isRedirect && !isPreparation && PasswordField().IsMatch(body);
             if (isLoginForm || (isRedirect && IsLogin(target!) && !IsLogin(request.Sample)))
             {
                 return new AppAnswer(AppReply.Denied, $"redirects to a login page: {Place(target)}", status);
@@ -148,8 +136,7 @@ internal sealed partial class AppClient(
 
             if (!isRedirect)
             {
-                var answer = Classify(response, body, url);
-                return answer.Reply == AppReply.Ok ? ofForm ?? answer : answer;
+                return ofForm ?? Classify(request, response, body, url, target);
             }
 
             // After a form, 302 and 303 lead to its result. A permanent redirect means that nothing was written.
@@ -160,60 +147,68 @@ internal sealed partial class AppClient(
 
             if (message.Method != HttpMethod.Get && status is 302 or 303)
             {
-                ofForm = new AppAnswer(AppReply.Ok, "", status) { Returned = Returned(response, body, url) };
+                // The write is complete, so the next page must count neither for its time nor for its outcome.
+                var place = target;
+                ofForm = Classify(request, response, body: "", url, target) with { Quote = () => Place(place) };
+                if (!followsForm || !AppRequest.IsSameOrigin(target!, request.Sample))
+                {
+                    return ofForm;
+                }
             }
         }
 
-        return new AppAnswer(AppReply.Failed, $"redirects more than {MaxRedirects} times");
+        return ofForm ?? new AppAnswer(AppReply.Failed, $"redirects more than {MaxRedirects} times");
 
         bool IsLogin(Uri url) =>
-            LoginWord().IsMatch((AppRequest.IsSameOrigin(url, request.Sample) ? "" : url.Host) + url.AbsolutePath);
+            RequestChoice.IsLogin((AppRequest.IsSameOrigin(url, request.Sample) ? "" : url.Host) + url.AbsolutePath);
     }
 
-    private AppAnswer Classify(HttpResponseMessage response, string body, Uri url)
+    /// <param name="redirect">The place to which the request was last redirected, or null.</param>
+    private AppAnswer Classify(AppRequest request, HttpResponseMessage response, string body, Uri url, Uri? redirect)
     {
         var status = (int)response.StatusCode;
-        if (response.IsSuccessStatusCode)
-        {
-            var isEmpty = body.Trim() is "" or "null" or "[]" or "{}" && script.ReadBack?.Method != "HEAD";
-            return new AppAnswer(AppReply.Ok, $"answers {status} without a result", status)
-            {
-                Returned = Returned(response, body, url), IsAbsent = isEmpty,
-            };
-        }
-
         var (reply, meaning) = status switch
         {
+            >= 200 and < 300 => (AppReply.Ok, ""),
+            302 or 303 when redirect is not null => (AppReply.Ok, ""),
             _ when status == 429 || (status == 403 && Header(response, "X-RateLimit-Remaining").Contains("0")) =>
                 (AppReply.RateLimited, " (a rate limit)"),
             401 or 403 => (AppReply.Denied, " (a token or login that is missing, wrong or expired)"),
             _ => (AppReply.Failed, ""),
         };
-        foreach (var cookie in Header(response, "Set-Cookie").Select(each => CookieValue().Match(each).Value))
+        var type = response.Content.Headers.ContentType?.MediaType;
+        var cookies = Header(response, "Set-Cookie").Select(each => CookieValue().Match(each).Value).ToList();
+        var values = script.PathsUsedOf(request).Select(path => (Path: path, Value: ValueOf(path, response, body, url)));
+        return new AppAnswer(reply, $"answers {status}{meaning}", status)
         {
-            body = cookie.Length > 0 ? body.Replace(cookie, AppScript.Hidden, StringComparison.Ordinal) : body;
-        }
-
-        var isPage = response.Content.Headers.ContentType?.MediaType == "text/html";
-        var quote = Shorten(WebUtility.HtmlDecode(isPage ? Markup().Replace(body, " ") : body));
-        return new AppAnswer(reply, $"answers {status}{meaning}" + (quote.Length == 0 ? "" : $": \"{quote}\""), status)
-        {
-            IsAbsent = status is 404 or 410,
+            Body = body,
+            Form = AnswerForm.Of(status, type, redirect, body, isCut: Encoding.UTF8.GetByteCount(body) >= MaxBodyBytes),
+            Quote = () => Quote(body, isPage: type == "text/html", cookies),
+            Values = values.Where(each => each.Value is [_, ..]).ToDictionary(each => each.Path, each => each.Value!),
         };
     }
 
-    private string? Returned(HttpResponseMessage response, string body, Uri url)
+    private string Quote(string body, bool isPage, List<string> cookies)
     {
-        var path = script.ReturnedPath?.Split(['.', '[', ']'], StringSplitOptions.RemoveEmptyEntries);
+        foreach (var cookie in cookies.Where(cookie => cookie.Length > 0))
+        {
+            body = body.Replace(cookie, AppScript.Hidden, StringComparison.Ordinal);
+        }
+
+        return Shorten(WebUtility.HtmlDecode(isPage ? Markup().Replace(body, " ") : body));
+    }
+
+    private static string? ValueOf(string place, HttpResponseMessage response, string body, Uri url)
+    {
+        var path = place.Split(['.', '[', ']'], StringSplitOptions.RemoveEmptyEntries);
         var value = path switch
         {
-            null => null,
             ["headers", var name] => Header(response, name).FirstOrDefault(),
             _ => ValueAt(path[1..], body),
         };
 
         // Only the path of a link is kept, since the application may not know the name by which it is reached.
-        var isLink = string.Equals(script.ReturnedPath, "headers.Location", StringComparison.OrdinalIgnoreCase)
+        var isLink = string.Equals(place, "headers.Location", StringComparison.OrdinalIgnoreCase)
             || value?.Contains("://", StringComparison.Ordinal) == true;
         return isLink && value is not null && Uri.TryCreate(url, value, out var link) ? link.PathAndQuery : value;
     }
@@ -223,14 +218,12 @@ internal sealed partial class AppClient(
     /// <summary>Secrets are hidden first, because the end of the quote might cut one in two.</summary>
     private string Shorten(string text)
     {
-        const int MaxSearchedChars = 16 * 1024;
+        const int MaxSearchedChars = 4 * 1024;
         text = Spaces().Replace(TableLayout.Printable(text), " ").Trim();
-        text = script.Redact(OutputFilter.Apply(redact(text[..Math.Min(text.Length, MaxSearchedChars)])));
+        text = _session.Redact(OutputFilter.Apply(redact(text[..Math.Min(text.Length, MaxSearchedChars)])));
+        text = Passwords.HideInText(script.Redact(text), AppScript.Hidden);
         return text.Length <= MaxQuotedChars ? text : string.Concat(text.EnumerateRunes().Take(MaxQuotedChars)) + " ...";
     }
-
-    [GeneratedRegex(@"(?:^|[/._-])(?:log-?[io]n|sign[-_]?in|sso|oauth2?|auth|authorize|saml2?)(?:[/._-]|$)", RegexOptions.IgnoreCase)]
-    private static partial Regex LoginWord();
 
     [GeneratedRegex("""type\s*=\s*["']?password""", RegexOptions.IgnoreCase)]
     private static partial Regex PasswordField();
@@ -238,7 +231,8 @@ internal sealed partial class AppClient(
     [GeneratedRegex(@"(?<=^[^=]*=)[^;]{4,}")]
     private static partial Regex CookieValue();
 
-    [GeneratedRegex(@"<style.*?</style>|<script.*?</script>|<[^<>]*>",
+    // An element that is never closed ends with the text. Otherwise each one would search the whole rest.
+    [GeneratedRegex(@"<style.*?(?:</style>|$)|<script.*?(?:</script>|$)|<[^<>]*>",
         RegexOptions.IgnoreCase | RegexOptions.Singleline | RegexOptions.NonBacktracking)]
     private static partial Regex Markup();
 

@@ -35,10 +35,22 @@ internal sealed partial class AppRequest
             {
                 throw line.Wrong($"the header {header.Name} contains a control character");
             }
+
+            if (header.Name.Equals("X-Request-Type", AnyCase) && header.Value(SampleValues).Equals("GraphQL", AnyCase))
+            {
+                throw line.Wrong("this short form is not supported; send the query as JSON, as in {\"query\": \"...\"}");
+            }
+
+            if (header.Name.Equals("Authorization", AnyCase) && ComputedLogin().IsMatch(header.Value(SampleValues)))
+            {
+                throw line.Wrong("a login that the editor computes is not supported; use Basic, a token or a cookie");
+            }
         }
     }
 
     public static AppValues SampleValues => new(Guid.Empty, DateTimeOffset.UnixEpoch);
+
+    public WrittenRequest Written => _written;
 
     public string Method => _written.Method;
 
@@ -87,7 +99,8 @@ internal sealed partial class AppRequest
         return values.Concat(fields).Concat(ofUrl).SelectMany(text => new[] { text, Uri.UnescapeDataString(text) });
     }
 
-    private string Text(AppValues values) =>
+    /// <summary>Returns everything that is sent for these values, for comparisons.</summary>
+    public string Text(AppValues values) =>
         _url(values) + string.Concat(_headers.Select(header => header.Value(values))) + _body?.Invoke(values);
 
     private string? Header(string name) =>
@@ -129,7 +142,7 @@ internal sealed partial class AppRequest
 
     private AppText? BodyOf(List<HttpLine> written, HttpVariables variables, Func<HttpLine, string> readFile)
     {
-        var lines = written.Take(written.FindLastIndex(line => !string.IsNullOrWhiteSpace(line.Text)) + 1).ToList();
+        var lines = written;
         if (lines.Find(line => FileReference().IsMatch(line.Text)) is { } reference)
         {
             var path = reference with { Text = FileReference().Replace(reference.Text, "").Trim() };
@@ -143,8 +156,11 @@ internal sealed partial class AppRequest
         var separator = isForm ? "" : lineEnd;
         var parts = lines.ConvertAll(
             line => variables.Compile(isForm ? line with { Text = FormSpace().Replace(line.Text, "") } : line));
-        return parts.Count == 0 ? null
-            : values => string.Join(separator, parts.Select(part => part(values))).Trim();
+
+        // Each record of these formats ends with a line feed, the last one too.
+        var end = type.Contains("ndjson", AnyCase) || type.Contains("jsonl", AnyCase) ? "\n" : "";
+        end = lines is [.., { Text: "" }] ? "" : end;
+        return parts.Count == 0 ? null : values => string.Join(separator, parts.Select(part => part(values))) + end;
     }
 
     [GeneratedRegex(@"^[A-Za-z][\w+.-]*://")]
@@ -156,6 +172,10 @@ internal sealed partial class AppRequest
     // JetBrains formats a form as "name = value &", with one field to a line.
     [GeneratedRegex(@"(?<=^|[=&])\s+|\s+(?=[=&]|$)")]
     private static partial Regex FormSpace();
+
+    // A Digest that is already computed has fields such as username="...".
+    [GeneratedRegex(@"^(?:Digest\s+[^\s=]+\s+\S+$|(?:AWS|NTLM|COGNITO)\s+\S+\s)", RegexOptions.IgnoreCase)]
+    private static partial Regex ComputedLogin();
 
     [GeneratedRegex(@"^Basic\s+([^\s:]+)[\s:]+(.+)$")]
     private static partial Regex PlainLogin();

@@ -9,28 +9,6 @@ internal sealed record HttpLine(string Place, string Text)
     public UsageException Wrong(string why) => new(Reports.TableLayout.Printable($"{Place}: {why}"));
 }
 
-/// <summary>A request as it stands in the file, before its variables are replaced.</summary>
-internal sealed class WrittenRequest(string method, HttpLine url, Dictionary<string, HttpLine> variables)
-{
-    public string Method => method;
-
-    public HttpLine Url { get; set; } = url;
-
-    /// <summary>The variables that were defined before it.</summary>
-    public Dictionary<string, HttpLine> Variables => variables;
-
-    public string? Name { get; init; }
-
-    public Version Version { get; set; } = new(1, 1);
-
-    public List<(string Name, HttpLine Value)> Headers { get; } = [];
-
-    public List<HttpLine> Body { get; } = [];
-
-    /// <summary>The variables that its response handler sets, each with a path such as <c>body.order.id</c>.</summary>
-    public Dictionary<string, string> Saved { get; } = [];
-}
-
 /// <summary>Reads the syntax that the <c>.http</c> files of Visual Studio and JetBrains have in common.</summary>
 internal sealed partial class HttpFile
 {
@@ -50,29 +28,35 @@ internal sealed partial class HttpFile
     public static IEnumerable<HttpLine> Lines(string file, string text) => LineEnd().Split(text).Select((line, i) =>
         new HttpLine(string.Create(CultureInfo.InvariantCulture, $"{file}:{i + 1}"), line.Trim('\uFEFF', '\u001A')));
 
-    /// <summary>Throws <see cref="UsageException"/> with the place of the first error.</summary>
+    /// <summary>Returns all requests. One with a mistake has an <see cref="WrittenRequest.Error"/>.</summary>
     public static List<WrittenRequest> Parse(IEnumerable<HttpLine> lines)
     {
         var file = new HttpFile(lines);
         List<WrittenRequest> requests = [];
+        HttpLine? separator = null;
         do
         {
-            if (file.ReadStart() is { } request)
+            if (file.ReadRequest() is { } request)
             {
-                file.ReadHeaders(request);
-                file.ReadBody(request);
+                request.Title = separator?.Text.Trim().Trim('#', ' ') is [_, ..] title ? title : null;
                 requests.Add(request);
             }
         }
-        while (file._lines.TryDequeue(out _));
+        while (file._lines.TryDequeue(out separator));
+
+        // REST Client also finds a variable that is defined further down.
+        foreach (var (name, definition) in file._variables)
+        {
+            requests.ForEach(request => request.Variables.TryAdd(name, definition));
+        }
 
         return requests;
     }
 
     private static bool IsComment(string text) => text.TrimStart() is ['#', ..] or ['/', '/', ..];
 
-    /// <summary>Reads the comments, the variables and the request line. Returns null if there is no request.</summary>
-    private WrittenRequest? ReadStart()
+    /// <summary>Reads up to the next separator. Returns null if there are only comments and variables.</summary>
+    private WrittenRequest? ReadRequest()
     {
         string? name = null;
         while (Next is not null)
@@ -89,17 +73,38 @@ internal sealed partial class HttpFile
             }
             else if (text.Length > 0 && !IsComment(text))
             {
-                return ReadRequestLine(line with { Text = text }, name);
+                return ReadFrom(line with { Text = text }, name);
             }
         }
 
         return null;
     }
 
+    private WrittenRequest ReadFrom(HttpLine first, string? name)
+    {
+        var request = new WrittenRequest("not supported", first, []) { Name = name };
+        try
+        {
+            request = ReadRequestLine(first, name);
+            ReadHeaders(request);
+            ReadBody(request);
+        }
+        catch (UsageException e)
+        {
+            request.Error = e;
+            while (Next is not null)
+            {
+                _lines.Dequeue();
+            }
+        }
+
+        return request;
+    }
+
     private WrittenRequest ReadRequestLine(HttpLine line, string? name)
     {
         var text = line.Text;
-        while (Next is { } next && UrlContinuation().IsMatch(next))
+        while (Next is { } next && (UrlContinuation().IsMatch(next) || (text[^1] is '?' or '&' && next is [' ' or '\t', ..])))
         {
             text += _lines.Dequeue().Text.Trim();
         }
@@ -162,7 +167,8 @@ internal sealed partial class HttpFile
         {
             var line = _lines.Dequeue();
             var start = text.TrimStart();
-            if (IsComment(text) || SavedResponse().IsMatch(start) || (request.Body.Count == 0 && start.Length == 0))
+            var hasText = request.Body.Exists(each => !IsComment(each.Text) && each.Text.Trim().Length > 0);
+            if (SavedResponse().IsMatch(start) || (request.Body.Count == 0 && start.Length == 0))
             {
                 continue;
             }
@@ -175,7 +181,7 @@ internal sealed partial class HttpFile
             {
                 throw line.Wrong("put a line with ### between two requests");
             }
-            else if (request.Body.Count == 0 && UsualHeader().IsMatch(start))
+            else if (!hasText && UsualHeader().IsMatch(start))
             {
                 throw line.Wrong("this header would be sent as the body; remove the empty line before it");
             }
@@ -184,6 +190,33 @@ internal sealed partial class HttpFile
                 request.Body.Add(line);
             }
         }
+
+        RemoveComments(request);
+    }
+
+    /// <summary>
+    /// Removes the lines that cannot belong to the body. In a text such as Markdown or YAML, a line that looks like a
+    /// comment is kept, unless a blank line separates it from the end of the text.
+    /// </summary>
+    private static void RemoveComments(WrittenRequest request)
+    {
+        var body = request.Body;
+        var type = request.Headers.Find(header => header.Name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)).Value;
+        var first = body.Find(line => !IsComment(line.Text) && line.Text.Trim().Length > 0);
+        var hasNoComments = type is null ? first is null || first.Text.TrimStart() is ['{' or '[', ..]
+            : TypeWithoutComments().IsMatch(type.Text);
+        if (hasNoComments || first?.Text.TrimStart() is ['<', ' ' or '@', ..])
+        {
+            body.RemoveAll(line => IsComment(line.Text));
+        }
+
+        var lastText = body.FindLastIndex(line => !IsComment(line.Text) && line.Text.Trim().Length > 0);
+        if (body.FindIndex(lastText + 1, line => line.Text.Trim().Length == 0) is >= 0 and var end)
+        {
+            body.RemoveRange(end, body.Count - end);
+        }
+
+        body.RemoveRange(0, body.TakeWhile(line => line.Text.Trim().Length == 0).Count());
     }
 
     private void ReadHandler(WrittenRequest request, HttpLine line)
@@ -209,6 +242,9 @@ internal sealed partial class HttpFile
     [GeneratedRegex(@"\r*\n|\r")]
     private static partial Regex LineEnd();
 
+    [GeneratedRegex("json|x-www-form-urlencoded", RegexOptions.IgnoreCase)]
+    private static partial Regex TypeWithoutComments();
+
     [GeneratedRegex(@"^@([\w.-]+)\s*=\s*(.*)$")]
     private static partial Regex Variable();
 
@@ -218,9 +254,10 @@ internal sealed partial class HttpFile
     [GeneratedRegex(@"^\s+/(?!/)|^\s*[?&]")]
     private static partial Regex UrlContinuation();
 
+    // A query may have spaces, as OData's filters do.
     // Without a method, only a scheme, a path or a variable distinguishes a URL from a stray word.
     [GeneratedRegex(
-        $@"^(?:(?<method>{Methods})\s+|(?=https?://|/|\{{\{{))" + @"(?<url>(?>\{\{[^{}]*\}\}|\S)+)(?:\s+HTTP/(?<version>.+))?$",
+        $@"^(?:(?<method>{Methods})\s+|(?=https?://|/|\{{\{{))" + @"(?<url>(?>\{\{[^{}]*\}\}|\S|(?<=\?.*) (?! *(?:HTTP/|#|//)))+)(?:\s+HTTP/(?<version>.+))?$",
         RegexOptions.IgnoreCase)]
     private static partial Regex RequestLine();
 

@@ -5,15 +5,20 @@ namespace Testbed.Harness.Load.App;
 
 /// <summary>The values that change from one write to the next. Its read gets the same.</summary>
 /// <param name="Returned">The id or the path that the application returned for the write.</param>
-internal readonly record struct AppValues(Guid Id, DateTimeOffset Now, string Returned = "/");
+internal readonly record struct AppValues(Guid Id, DateTimeOffset Now, string Returned = "/")
+{
+    /// <summary>The values from the answers to a login and the like, or null before it.</summary>
+    public IReadOnlyDictionary<string, string>? Session { get; init; }
+}
 
 internal delegate string AppText(AppValues values);
 
 /// <summary>Replaces the <c>{{variables}}</c> of one request.</summary>
-/// <param name="earlier">The request whose response this one may use, or null.</param>
+/// <param name="write">The write that this request reads back, or null.</param>
+/// <param name="all">The requests of the file, whose answers this one may use.</param>
 /// <param name="environment">Returns the value of an environment variable, or null.</param>
 internal sealed partial class HttpVariables(
-    WrittenRequest request, WrittenRequest? earlier, Func<string, string?> environment)
+    WrittenRequest request, WrittenRequest? write, List<WrittenRequest> all, Func<string, string?> environment)
 {
     private const int MaxDepth = 20;
     private const int MaxReferences = 1000;
@@ -23,8 +28,14 @@ internal sealed partial class HttpVariables(
     /// <summary>The values that came from the environment.</summary>
     public List<string> FromEnvironment { get; } = [];
 
-    /// <summary>The part of the earlier response that is used, such as <c>body.order.id</c>, or null.</summary>
+    /// <summary>The parts of other answers than the write's that are used.</summary>
+    public List<(WrittenRequest Request, string Path)> FromAnswers { get; } = [];
+
+    /// <summary>The part of the write's answer that is used, such as <c>body.order.id</c>, or null.</summary>
     public string? ReturnedPath { get; private set; }
+
+    /// <summary>Returns the key of a value in <see cref="AppValues.Session"/>.</summary>
+    public static string KeyOf(WrittenRequest source, string path) => $"{source.Url.Place} {path}";
 
     public AppText Compile(HttpLine line, int depth = 0)
     {
@@ -52,11 +63,18 @@ internal sealed partial class HttpVariables(
             return Dynamic(name, line);
         }
 
-        if (PathInResponse(name) is { } path)
+        if (PathIn(write, name) is { } path)
         {
             ReturnedPath = ReturnedPath is null || ReturnedPath == path ? path
                 : throw line.Wrong("the second request may use only one value of the first one's response");
             return values => values.Returned;
+        }
+
+        if (all.Find(other => other != request && PathIn(other, name) is not null) is { } source)
+        {
+            FromAnswers.Add((source, PathIn(source, name)!));
+            var key = KeyOf(source, FromAnswers[^1].Path);
+            return values => values.Session?.GetValueOrDefault(key) ?? "x";
         }
 
         if (request.Variables.TryGetValue(name, out var definition))
@@ -67,9 +85,10 @@ internal sealed partial class HttpVariables(
         return Variable(name, line, $"{name} is not defined; add a line @{name} = VALUE, or set that environment variable");
     }
 
-    private string? PathInResponse(string name) =>
-        ResponsePart().Match(name) is { Success: true } part && part.Groups["request"].Value == earlier?.Name
-            ? part.Groups["kind"].Value + part.Groups["path"].Value : earlier?.Saved.GetValueOrDefault(name);
+    /// <summary>Returns the part of a request's answer that a variable stands for, or null.</summary>
+    private static string? PathIn(WrittenRequest? source, string name) =>
+        ResponsePart().Match(name) is { Success: true } part && part.Groups["request"].Value == source?.Name
+            ? part.Groups["kind"].Value + part.Groups["path"].Value : source?.Saved.GetValueOrDefault(name);
 
     private AppText Dynamic(string name, HttpLine line)
     {
@@ -109,6 +128,6 @@ internal sealed partial class HttpVariables(
     [GeneratedRegex(@"(?<=^\$env)\.|[\s(,]+")]
     private static partial Regex Separator();
 
-    [GeneratedRegex(@"^(?<request>[\w-]+)\.response\.(?:(?<kind>body)\.(?:\*|\$(?<path>[\w.\[\]-]*))|(?<kind>headers)(?<path>\.[\w-]+))$")]
+    [GeneratedRegex(@"^(?<request>[\w-]+)\.response\.(?:(?<kind>body)(?:\.\*|\.\$(?<path>[\w.\[\]-]*)|(?<path>\.\w[\w.\[\]-]*))|(?<kind>headers)(?<path>\.[\w-]+))$")]
     private static partial Regex ResponsePart();
 }

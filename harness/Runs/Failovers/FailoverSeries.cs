@@ -111,7 +111,7 @@ internal sealed class FailoverSeries(
             return $"writes did not succeed steadily {Within}";
         }
 
-        if (_round == 0 && app is not null && !await app.RequireAsync(Now, cancel))
+        if (_round == 0 && app is not null && !await app.IsReadyAsync(cancel))
         {
             return null;
         }

@@ -10,13 +10,13 @@ namespace Testbed.Harness.Runs.Measurements;
 internal sealed class AppWatch : IAsyncDisposable
 {
     private const long PollNanos = 250_000_000;
-    private const long TrialNanos = 12_000_000_000;
 
     private readonly RunPlan _run;
     private readonly AppPlan _plan;
     private readonly RunClock _clock;
     private readonly IRunView _view;
     private readonly AppClient _client;
+    private readonly AppSuccess _success;
     private readonly AppProber _prober;
     private readonly AppReader _reader;
 
@@ -25,7 +25,8 @@ internal sealed class AppWatch : IAsyncDisposable
 
     /// <summary>The earliest time of the first fault. Until then the application shows its usual behaviour.</summary>
     private long _calmUntilNanos;
-    private AppLosses? _losses;
+    private AppReadBack? _readBack;
+    private string? _whyNoFault;
 
     public AppWatch(RunPlan run, AppPlan plan, RunClock clock, IRunView view)
     {
@@ -34,7 +35,8 @@ internal sealed class AppWatch : IAsyncDisposable
         _clock = clock;
         _view = view;
         _client = new AppClient(plan.Script, plan.Connect(), clock.Time, run.System.Redact);
-        _prober = new AppProber(plan.Script, _client, clock);
+        _success = new AppSuccess(plan.Expected);
+        _prober = new AppProber(plan.Script, _client, _success, clock);
         _reader = new AppReader(plan.Script, _client, clock);
     }
 
@@ -43,37 +45,31 @@ internal sealed class AppWatch : IAsyncDisposable
 
     public bool IsSteady => Log().Health == AppHealth.Steady;
 
-    /// <summary>Starts the requests, and waits until they succeed for a second. Returns why not, or null.</summary>
+    /// <summary>Tries the application, and starts the requests. Returns why no fault may be made, or null.</summary>
     public async Task<string?> StartAsync(CancellationToken cancel)
     {
         _view.Detail("waiting for the application to answer");
-        _prober.Start();
-        var deadline = _clock.NowNanos + TrialNanos;
-        while (true)
+        var trial = new AppTrial(_plan.Script, _client, _prober, _clock);
+        var why = await trial.MakeAsync(_plan.Rate, cancel);
+        if (why is null && _plan.Script.ReadBack is not null)
         {
-            await _clock.DelayUntilAsync(_clock.NowNanos + PollNanos, cancel);
-            var answered = _prober.Calls().Index().Where(each => each.Item.Reply != AppReply.Pending).ToList();
-            var latest = answered.Where(each => each.Item.Reply != AppReply.RateLimited)
-                .TakeLast(AppLog.RequestsPerSecond).ToList();
-            var isFull = latest.Count == AppLog.RequestsPerSecond;
-            if (isFull && latest.TrueForAll(each => each.Item.IsOk))
-            {
-                var why = _plan.Script.ReadBack is null ? null : await _reader.TryAsync(_prober.Writes(), cancel);
-                _calmUntilNanos = _clock.NowNanos + _run.Load.WarmupNanos + _run.SteadyNanos;
-                _first = why is null ? latest[0].Index : null;
-                return why is null ? null : "no fault was made, because " + why;
-            }
-
-            // An application may still be starting, but more attempts with a wrong password could lock its account.
-            var isDenied = isFull && latest.TrueForAll(each => each.Item.Reply == AppReply.Denied);
-            if (isDenied || _clock.NowNanos >= deadline)
-            {
-                var failure = answered.FindLast(each => !each.Item.IsOk).Item.Words ?? "gives no answer";
-                var some = answered.Exists(each => each.Item.IsOk) ? "some requests" : "the request";
-                return $"no fault was made, because {some} {_plan.Script.Describe(_plan.Script.Probe)} failed: "
-                    + "the application " + failure;
-            }
+            why = await _reader.TryAsync(_prober.Writes(), cancel);
+            _prober.Reader = why is null ? _reader : null;
         }
+
+        if (why is not null)
+        {
+            return "no fault was made, because " + why;
+        }
+
+        if (_plan.Rate is null && _prober.Rate < AppLog.RequestsPerSecond)
+        {
+            _view.Note($"the application gets only {_prober.Rate} requests a second, which is half of what it served");
+        }
+
+        _calmUntilNanos = _clock.NowNanos + _run.Load.WarmupNanos + _run.SteadyNanos;
+        _first = trial.FirstCall;
+        return null;
     }
 
     /// <summary>Returns false if the application is not back by the deadline. It always gets a few seconds.</summary>
@@ -110,6 +106,28 @@ internal sealed class AppWatch : IAsyncDisposable
         return !IsGivenUp;
     }
 
+    /// <summary>Returns false if the application must not get the first fault, because it is in trouble already.</summary>
+    public async Task<bool> IsReadyAsync(CancellationToken cancel)
+    {
+        if (!await RequireAsync(_clock.NowNanos, cancel))
+        {
+            return false;
+        }
+
+        var log = Log();
+        if (log.IsMostlyServing && !log.IsFallingBehind)
+        {
+            return true;
+        }
+
+        _whyNoFault = log.IsFallingBehind || log.LastFailure is null
+            ? $"falls behind at {_prober.Rate} requests a second; give a lower --app-rate"
+            : $"already fails some requests: it {log.LastFailure}";
+        IsGivenUp = true;
+        await _prober.StopAsync();
+        return false;
+    }
+
     /// <summary>Gives the application its time after the last fault, and stops the requests.</summary>
     public async Task FinishAsync(CancellationToken cancel)
     {
@@ -134,7 +152,7 @@ internal sealed class AppWatch : IAsyncDisposable
             }
 
             var isServing = Log().Health is AppHealth.Steady or AppHealth.Serving;
-            _losses = await _reader.ReadAllAsync(_prober.Writes(), isServing, cancel);
+            _readBack = await _reader.ReadAllAsync(_prober.Writes(), isServing, cancel);
         }
     }
 
@@ -155,10 +173,18 @@ internal sealed class AppWatch : IAsyncDisposable
             let rejoined = found.Failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
             select new AppIncident(row.Id, new Period(row.RequestedNs, Math.Max(row.HealedNs ?? end, rejoined ?? 0)));
         var request = _plan.Script.Describe(_plan.Script.Probe);
-        var calls = AppLog.WithoutStalled(_prober.Calls(first), [.. stalls], end);
-        var app = AppJudge.Of(request, calls, end, [.. faults], database, _run.HasFaults) with
+        var all = _prober.Calls();
+        var neverStored = _readBack?.NeverStored(_prober.SpotChecks()) ?? [];
+        foreach (var index in neverStored)
         {
-            OnlyReads = _plan.Script.OnlyReads, Losses = _losses,
+            all[index] = all[index] with { Reply = AppReply.Failed, Words = "acknowledges writes that it does not store" };
+        }
+
+        var calls = AppLog.WithoutStalled(all[first..], [.. stalls], end);
+        var app = AppJudge.Of(request, calls, _prober.Rate, end, [.. faults], database, _run.HasFaults) with
+        {
+            OnlyReads = _plan.Script.OnlyReads, Losses = _readBack?.Losses(all, neverStored.Count),
+            KnowsOnlyStatus = _success.KnowsOnlyStatus && _readBack is null,
         };
 
         string?[] notes =
@@ -167,13 +193,15 @@ internal sealed class AppWatch : IAsyncDisposable
             app.RateLimited == 0 ? null : $"the application's rate limit rejected {Units.Count(app.RateLimited, "request")}, "
                 + "which count as no failure, but blur its outages",
             _plan.Script is { OnlyReads: false, ReadBack: null }
-                ? "to count the application's lost writes, give --app a .http file whose second request reads an id back" : null,
+                ? "to count the application's lost writes, give --app a .http file with a request that reads an id back" : null,
         ];
         var isCutShort = IsGivenUp && found.Failovers.Count < _run.Faults.Failovers;
+        var causes = _whyNoFault is null ? AppWords.Causes(app, isCutShort)
+            : [new Cause(CauseKind.AppNotTested, "no fault was made, because the application " + _whyNoFault)];
         return found with
         {
             App = app,
-            Causes = [.. found.Causes, .. AppWords.Causes(app, isCutShort)],
+            Causes = [.. found.Causes, .. causes],
             Notes = [.. notes.OfType<string>(), .. found.Notes],
         };
     }
@@ -184,5 +212,6 @@ internal sealed class AppWatch : IAsyncDisposable
         _client.Dispose();
     }
 
-    private AppLog Log() => new(_prober.Calls(_first!.Value), _calmUntilNanos, _prober.EndNanos ?? _clock.NowNanos);
+    private AppLog Log() =>
+        new(_prober.Calls(_first!.Value), _calmUntilNanos, _prober.EndNanos ?? _clock.NowNanos, _prober.Rate);
 }

@@ -87,6 +87,9 @@ internal static partial class Passwords
         return message;
     }
 
+    /// <summary>Replaces whatever looks like a password in a foreign text, such as an application's error.</summary>
+    public static string HideInText(string text, string placeholder) => InText().Replace(text, placeholder);
+
     /// <summary>
     /// Returns the environment variable's value if the text is <c>{env:NAME}</c>, and otherwise the text itself.
     /// </summary>
@@ -136,6 +139,15 @@ internal static partial class Passwords
             _ => Position(),
         };
     }
+
+    // In order: a URL's user:password@, the same in Go's form for MySQL, a setting or a field with a telling name, and
+    // the arguments of a call that connects, which PHP's stack traces show.
+    [GeneratedRegex(
+        @"(?<=://[^:/\s]{0,99}:)\S{1,200}(?=@)|(?<=\w:)[^\s:]{1,200}(?=@(?:tcp|unix)\()"
+        + @"|(?<=(?:" + Secrets.Name + @"|\bpwd)\\?[""']?\s?(?:=>|=(?!>)|:)\s?)(?:\\?""[^""]{1,200}""|'[^']{1,200}'|[^\s;&]{1,200})"
+        + @"|(?<=(?:connect|__construct)\()['""][^\n]{1,400}?['""](?=\)|,\s?(?:\d|Array|NULL))",
+        Options)]
+    private static partial Regex InText();
 
     [GeneratedRegex(@"^(?:--?[\w-]+=|nodes=|(?!-)\w+\.url=)+")]
     private static partial Regex Option();

@@ -19,7 +19,7 @@ public sealed class AppClientTests
     [InlineData(301, "/orders/", AppReply.Failed, "POST /orders")]
     [InlineData(307, "http://other.test/orders", AppReply.Failed, "POST /orders")]
     [InlineData(307, "http://app:81/orders", AppReply.Failed, "POST /orders")]
-    [InlineData(302, "//other.test/", AppReply.Failed, "POST /orders")]
+    [InlineData(302, "//other.test/", AppReply.Ok, "POST /orders")]
     public void Only_redirects_within_the_host_are_followed_and_a_login_page_is_no_success(
         int status, string location, AppReply reply, string asked)
     {
@@ -28,9 +28,35 @@ public sealed class AppClientTests
             "/orders" => Response(status, "", "Location", location),
             "/door" => Response(200, "<input type=\"password\">"),
             _ => Response(200, "done"),
-        });
+        }, followsForm: true);
 
         Assert.Equal((reply, asked), (answer.Reply, string.Join(',', _asked)));
+    }
+
+    [Fact]
+    public void The_page_after_a_form_is_no_part_of_the_write()
+    {
+        var answer = Send("POST http://app/orders", path => Response(path == "/orders" ? 302 : 500, "", "Location", "/7"));
+
+        Assert.Equal((AppReply.Ok, "POST /orders"), (answer.Reply, Assert.Single(_asked)));
+    }
+
+    [Theory]
+    [InlineData("<style")]
+    [InlineData("<script>")]
+    [InlineData("<a")]
+    [InlineData("password")]
+    [InlineData("://a:")]
+    public void A_page_of_unclosed_elements_is_still_quoted(string piece)
+    {
+        var answer = Send("POST http://app/orders", _ =>
+        {
+            var response = Response(500, "broken " + string.Concat(Enumerable.Repeat(piece, 200_000)));
+            response.Content.Headers.ContentType = new("text/html");
+            return response;
+        });
+
+        Assert.StartsWith("answers 500: \"broken", answer.Words, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -52,6 +78,12 @@ public sealed class AppClientTests
     [InlineData("Authorization: Basic me hunter2", "me:hunter2 bWU6aHVudGVyMg==", "hunter2|bWU6")]
     [InlineData("\n{\"password\": \"hunter2\"}", "wrong: hunter2", "hunter2")]
     [InlineData("", "new session fresh-cookie, or 9f8e7d6c5b4a39281706", "fresh|9f8e")]
+    [InlineData("", "no postgres://shop:hun@ter2@db/shop", "hun|ter2")]
+    [InlineData("", "Host=db;Password=hunter2;Pooling=true", "hunter2")]
+    [InlineData("", "dbname=shop password='hun ter2'", "hun|ter2")]
+    [InlineData("", "{\"PASSWORD\": \"hunter2\"}", "hunter2")]
+    [InlineData("", "dial shop:hunter2@tcp(db:3306)/shop", "hunter2")]
+    [InlineData("", "PDO->__construct('mysql:host=db', 'shop', 'hunter2', Array)", "hunter2")]
     public void An_answer_that_repeats_a_secret_is_quoted_without_it(string rest, string echo, string secret)
     {
         // The quote may end anywhere in the secret.
@@ -82,7 +114,7 @@ public sealed class AppClientTests
             "# @name a\nPOST http://app/orders\n###\nGET http://app/{{a.response." + path + "}}",
             _ => Response(201, "{\"orders\": [{\"id\": 7}]}", "Location", "http://other.test/orders/7?v=1"));
 
-        Assert.Equal(returned, answer.Returned);
+        Assert.Equal(returned, answer.Values.Values.SingleOrDefault());
     }
 
     internal static HttpResponseMessage Response(int status, string body, string? header = null, string? value = null)
@@ -95,12 +127,12 @@ public sealed class AppClientTests
         return response;
     }
 
-    private AppAnswer Send(string file, Func<string, HttpResponseMessage> answer)
+    private AppAnswer Send(string file, Func<string, HttpResponseMessage> answer, bool followsForm = false)
     {
         var time = new VirtualClock();
         var script = HttpFileTests.Parse(file);
         using var client = new AppClient(script, new Server(_asked, answer), time, text => text);
-        return time.Run(() => client.SendAsync(script.Probe, AppRequest.SampleValues, CancellationToken.None));
+        return time.Run(() => client.SendAsync(script.Probe, AppRequest.SampleValues, CancellationToken.None, followsForm));
     }
 
     private sealed class Server(List<string> asked, Func<string, HttpResponseMessage> answer) : HttpMessageHandler

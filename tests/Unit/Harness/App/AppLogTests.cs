@@ -5,6 +5,7 @@ namespace Testbed.Tests.Unit.App;
 public sealed class AppLogTests
 {
     private const long Milli = 1_000_000;
+    private const long IntervalNanos = 50 * Milli;
 
     [Theory]
     [InlineData(400)]
@@ -15,15 +16,15 @@ public sealed class AppLogTests
         const long Start = 10_000 * Milli;
         var until = Start + (millis * Milli);
         List<AppCall> calls = [];
-        for (var sent = 0L; sent < 2 * Start; sent += AppLog.IntervalNanos)
+        for (var sent = 0L; sent < 2 * Start; sent += IntervalNanos)
         {
             calls.Add(sent >= Start && sent < until
                 ? new AppCall(sent, until - sent, AppReply.Failed) : new AppCall(sent, 5 * Milli, AppReply.Ok));
         }
 
-        var outage = Assert.Single(new AppLog(calls, Start, 2 * Start).Outages());
+        var outage = Assert.Single(new AppLog(calls, Start, 2 * Start, rate: 20).Outages());
 
-        Assert.InRange(outage.StartNs, Start, Start + AppLog.IntervalNanos);
-        Assert.InRange(outage.EndNs, until, until + AppLog.IntervalNanos);
+        Assert.InRange(outage.StartNs, Start, Start + IntervalNanos);
+        Assert.InRange(outage.EndNs, until, until + IntervalNanos);
     }
 }

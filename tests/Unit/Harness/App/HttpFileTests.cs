@@ -39,6 +39,32 @@ public sealed class HttpFileTests
         ###
         """;
 
+    private const string Many = """
+        # @name login
+        POST http://a/token
+        ###
+        @token = {{login.response.body.token}}
+        GET http://a/orders
+        ### Query
+        GRAPHQL http://a
+
+        query { orders }
+        ### Create an order
+        # @name add
+        POST http://a/orders
+        Authorization: Bearer {{token}}
+        ###
+        # @name get
+        GET http://a/orders/{{add.response.body.$.id}}
+        Authorization: Bearer {{token}}
+
+        ###
+
+        POST http://a/session
+
+        { "password": "secret" }
+        """;
+
     private static readonly AppValues Values = new(Guid.Parse(Id), DateTimeOffset.FromUnixTimeSeconds(99), "a b");
 
     [Fact]
@@ -63,9 +89,18 @@ public sealed class HttpFileTests
     [InlineData("GET http://a\nX: one\n  two", "GET http://a/|X: one two|")]
     [InlineData("GET http://a\nAuthorization: Basic me pw", "GET http://a/|Authorization: Basic bWU6cHc=|")]
     [InlineData("GET http://me:p%77@a", "GET http://me:pw@a/|Authorization: Basic bWU6cHc=|")]
-    [InlineData("POST http://a\n\n< ./order.json", $"POST http://a/|{{\"id\": \"{Id}\"}}")]
+    [InlineData("POST http://a\n\n< ./order.json", $"POST http://a/|{{\"id\": \"{Id}\"}}\n")]
     [InlineData("POST http://a\nContent-Type: application/x-www-form-urlencoded\n\na = 1 &\nb = 2",
         "POST http://a/|Content-Type: application/x-www-form-urlencoded|a=1&b=2")]
+    [InlineData("GET http://a/x?$filter=id eq 1 HTTP/1.1", "GET http://a/x?$filter=id%20eq%201|")]
+    [InlineData("GET http://a/x?\n  a=1&\n  b=2", "GET http://a/x?a=1&b=2|")]
+    [InlineData("GET {{later}}/x\n###\n@later = http://a", "GET http://a/x|")]
+    [InlineData("POST http://a\nContent-Type: text/markdown\n\n# Title\n  text\n## Part\n\n# a comment",
+        "POST http://a/|Content-Type: text/markdown|# Title\n  text\n## Part")]
+    [InlineData("POST http://a\n\n{\n// why\n\"a\": 1}\n# a comment", "POST http://a/|{\n\"a\": 1}")]
+    [InlineData("GET http://a\n\n# a comment", "GET http://a/|")]
+    [InlineData("POST http://a\nContent-Type: application/x-ndjson\n\n{}\n{}\n\n",
+        "POST http://a/|Content-Type: application/x-ndjson|{}\n{}\n")]
     public void Each_form_of_the_editors_is_understood(string text, string sent) =>
         Assert.Equal(sent, Sent(Parse(text).Probe));
 
@@ -102,9 +137,52 @@ public sealed class HttpFileTests
     [InlineData("POST http://a\n###\nGET http://a", "f:3: the second request must read an id")]
     [InlineData("POST http://a\n###\nGET http://a/{{$guid}}", "f:1: the second request reads an id that")]
     [InlineData("POST http://a/{{$guid}}\n###\nDELETE http://a/{{$guid}}", "f:3: the second request must read the first")]
-    [InlineData("GET http://a\n###\nGET http://a\n###\nGET http://a", "f:5: a third request")]
+    [InlineData("GET http://a\n###\nGET http://a\n###\nGET http://a", "f has 3 requests; name the write")]
+    [InlineData("POST http://a\nX-REQUEST-TYPE: GraphQL\n\nmutation { a }", "f:2: this short form")]
+    [InlineData("POST http://a\nAuthorization: Digest me pw", "f:2: a login that the editor computes")]
     public void A_malformed_file_gets_a_line_that_names_the_place(string text, string error) =>
         Assert.StartsWith(error, Assert.Throws<UsageException>(() => Parse(text)).Message, StringComparison.Ordinal);
+
+    [Theory]
+    [InlineData("add,get", "POST /token | POST /orders | GET /orders/")]
+    [InlineData("create an order", "POST /token | POST /orders | ")]
+    [InlineData("6,4,5", "POST /session,POST /token | POST /orders | GET /orders/")]
+    [InlineData("6,2", "POST /session | GET /orders | ")]
+    public void Requests_are_chosen_by_name_title_or_number_and_their_logins_come_first(string names, string jobs)
+    {
+        var script = Parse(Many, names.Split(','));
+
+        string Place(AppRequest? request) => request is null ? "" : $"{request.Method} {request.Sample.AbsolutePath}";
+        Assert.Equal(
+            jobs, $"{string.Join(',', script.Preparations.Select(Place))} | {Place(script.Probe)} | {Place(script.ReadBack)}"
+                .Replace("//", "/", StringComparison.Ordinal));
+    }
+
+    [Theory]
+    [InlineData("", "f has 6 requests; name the write")]
+    [InlineData("put", "f has no request named 'put'")]
+    [InlineData("7", "f has no request named '7'")]
+    public void Without_a_valid_name_the_refusal_lists_the_requests(string name, string error)
+    {
+        var message = Assert.Throws<UsageException>(() => Parse(Many, name == "" ? [] : [name])).Message;
+
+        Assert.StartsWith(error, message, StringComparison.Ordinal);
+        Assert.EndsWith("1 login (POST), 2 at line 5 (GET), 3 Query (not supported), 4 add (POST), 5 get (GET), "
+            + "6 at line 21 (POST)", message, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("# @name a\nPOST http://a/x\n###\nPOST http://a/y\nAuthorization: Bearer {{a.response.body.$.t}}", 1)]
+    [InlineData("POST http://a/users/sign_in\n###\nPOST http://a/y", 1)]
+    [InlineData("POST http://a/x\n\nlog=me&pwd=secret\n###\nPOST http://a/y", 1)]
+    [InlineData("# @name a\nPOST http://a/auth/users\n###\nGET http://a/auth/users/{{a.response.body.$.id}}", 0)]
+    [InlineData("POST http://a/x\n\nname={{$guid}}&password=p\n###\nGET http://a/x/{{$guid}}", 0)]
+    public void A_login_is_not_mistaken_for_the_write_nor_a_write_for_a_login(string text, int logins)
+    {
+        var script = Parse(text);
+
+        Assert.Equal((logins, logins == 0), (script.Preparations.Count, script.ReadBack is not null));
+    }
 
     [Fact]
     public void No_damage_to_a_file_causes_a_crash_or_a_message_with_its_token()
@@ -156,8 +234,9 @@ public sealed class HttpFileTests
         Assert.Equal(hidden, Passwords.Hide(hidden, "--app"));
     }
 
-    internal static AppScript Parse(string text) => new(
-        "f", HttpFile.Lines("f", text), name => name == "TOKEN" ? "s3cret" : null, _ => "{\"id\": \"{{$guid}}\"}\n");
+    internal static AppScript Parse(string text, params string[] chosen) => new(
+        "f", HttpFile.Lines("f", text), chosen, name => name == "TOKEN" ? "s3cret" : null,
+        _ => "{\"id\": \"{{$guid}}\"}\n");
 
     private static string Sent(AppRequest request)
     {

@@ -22,6 +22,9 @@ internal sealed record Pool(Stale Stale, int Size = 10, int Millis = 5, bool Han
     public double Stray { get; init; }
 
     public int Seed { get; init; }
+
+    /// <summary>True if the application works on one request at a time.</summary>
+    public bool IsSerial { get; init; }
 }
 
 /// <summary>An application with a pool of connections, in virtual time. It logs when its writes succeed.</summary>
@@ -33,7 +36,14 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
     private readonly Random _random = new(pool.Seed);
     private readonly int[] _connections = new int[pool.Size];
     private (int Term, long SinceNanos) _seen;
+    private readonly Dictionary<string, string> _texts = [];
     private int _turn;
+    private long _busyUntilNanos;
+
+    public Dialect Dialect { get; set; } = Dialect.Plain;
+
+    /// <summary>Returns the answer that replaces the usual one, or null.</summary>
+    public Func<HttpRequestMessage, HttpResponseMessage?> Front { get; set; } = _ => null;
 
     public List<long> Log { get; } = [];
 
@@ -43,9 +53,24 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
     /// <summary>Returns a status that replaces the answer to a request, or null.</summary>
     public Func<HttpRequestMessage, int?> Gate { get; set; } = _ => null;
 
+    /// <summary>Loses the latest orders, and lets other clients write under the numbers that have become free.</summary>
+    public void Lose(int count, int ofOthers)
+    {
+        Orders[^count..].ForEach(id => _texts.Remove(id));
+        Orders.RemoveRange(Orders.Count - count, count);
+        Orders.AddRange(Enumerable.Range(Orders.Count + 1, ofOthers).Select(id => $"{id}").ToList());
+    }
+
     protected override async Task<HttpResponseMessage> SendAsync(HttpRequestMessage request, CancellationToken cancel)
     {
-        await Task.Delay(TimeSpan.FromMilliseconds(pool.Millis + _random.Next(pool.Millis / 4)), time, cancel);
+        var work = (pool.Millis + _random.Next(pool.Millis / 4)) * 1_000_000L;
+        _busyUntilNanos = (pool.IsSerial ? Math.Max(_busyUntilNanos, time.Nanos) : time.Nanos) + work;
+        await Task.Delay(TimeSpan.FromTicks((_busyUntilNanos - time.Nanos) / 100), time, cancel);
+        if (Front(request) is { } answer)
+        {
+            return answer;
+        }
+
         if (Gate(request) is { } status)
         {
             return AppClientTests.Response(status, $"no, {request.Headers.Authorization} {request.RequestUri!.Query}");
@@ -54,7 +79,8 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
         var id = request.RequestUri!.Segments.ElementAtOrDefault(2);
         if (request.Method == HttpMethod.Get)
         {
-            return AppClientTests.Response(id is null || Orders.Contains(id) ? 200 : 404, "an order");
+            return id is null || Orders.Contains(id) ? Dialect.Found(id, _texts.GetValueOrDefault(id ?? "", "another client"))
+                : Dialect.Missing(id);
         }
 
         while (primary() is null && pool.Hangs)
@@ -64,12 +90,13 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
 
         if (primary() is not { } term || !await ConnectAsync(term, cancel) || _random.NextDouble() < pool.Stray)
         {
-            return AppClientTests.Response(500, "read only");
+            return Dialect.Refused(Orders.Count);
         }
 
         Log.Add(time.Nanos);
         Orders.Add(id ?? (Orders.Count + 1).ToString(CultureInfo.InvariantCulture));
-        return AppClientTests.Response(201, Orders[^1]);
+        _texts[Orders[^1]] = request.Content is null ? "" : await request.Content.ReadAsStringAsync(cancel);
+        return Dialect.Written(Orders[^1]);
     }
 
     private async Task<bool> ConnectAsync(int term, CancellationToken cancel)

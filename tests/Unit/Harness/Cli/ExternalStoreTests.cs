@@ -12,6 +12,7 @@ public sealed class ExternalStoreTests : IDisposable
 {
     private const string Docker = "--cluster docker";
     private const string Kubernetes = "--cluster kubernetes --node-image i";
+    private const string WithApp = "--cluster attach --nodes a:1 --app http://app/";
 
     /// <summary>A value for each option, and what it needs beside it. A new option needs its row.</summary>
     internal static readonly Dictionary<string, (string Value, string Beside)> Samples = new()
@@ -39,6 +40,8 @@ public sealed class ExternalStoreTests : IDisposable
         ["--kill"] = ("2", ""), ["--kill-role"] = ("leader", "--kill 1"), ["--kill-at"] = ("1s", "--kill 1"),
         ["--failover-wait"] = ("9s", "--kill 1"), ["--failovers"] = ("2", ""), ["--trigger"] = ("true", ""),
         ["--app"] = ("http://app/", "--cluster attach --nodes a:1"),
+        ["--app-request"] = ("1", WithApp), ["--app-expect"] = ("ok", WithApp), ["--app-rate"] = ("5", WithApp),
+        ["--app-trust"] = ("any", WithApp),
         ["--failover-by"] = ("pause", "--failovers 1"),
         ["--restart-at"] = ("9s", "--kill 1 --kill-at 1s"), ["--no-restart"] = ("", "--kill 1 --no-restart=false"),
         ["--pause"] = ("1", ""), ["--pause-at"] = ("1s", "--pause 1"),
@@ -96,7 +99,8 @@ public sealed class ExternalStoreTests : IDisposable
                 && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--service" or "--relay-image")
-                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted" or "--app")))
+                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")
+                && !(subcommand.Name == "rerun" && o.Name.StartsWith("--app", StringComparison.Ordinal))))
             {
                 var (value, beside) = SampleOf(option);
                 var line = $"{subcommand.Name} {Commands[subcommand.Name]}";

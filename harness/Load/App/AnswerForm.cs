@@ -1,0 +1,146 @@
+using System.Text.Json;
+using System.Text.RegularExpressions;
+
+namespace Testbed.Harness.Load.App;
+
+/// <summary>
+/// The traits of an answer that do not depend on its record: its status, its type and the structure of its body. Many
+/// applications report errors with status 200, so only these traits distinguish an error from a success.
+/// </summary>
+internal sealed partial class AnswerForm
+{
+    private const string Body = "$";
+    private const int MaxDepth = 4;
+    private const int MaxTraits = 200;
+    private const int MaxGistChars = 40;
+
+    private readonly HashSet<(string Place, string Value)> _traits;
+
+    private AnswerForm(IEnumerable<(string Place, string Value)> traits) => _traits = [.. traits];
+
+    /// <summary>True if the body reports an error in one of the usual ways, as GraphQL's <c>errors</c> do.</summary>
+    public bool ReportsError { get; private init; }
+
+    /// <summary>True if the body is JSON, whose structure is the same for every record.</summary>
+    public bool IsStructured { get; private init; }
+
+    /// <summary>True if the form says something about the body, and not only about the status and the headers.</summary>
+    public bool CoversBody => _traits.Any(trait => trait.Place.StartsWith(Body, StringComparison.Ordinal));
+
+    private bool IsCut { get; init; }
+
+    /// <param name="redirect">The place to which the request was redirected, or null.</param>
+    /// <param name="isCut">True if only the beginning of the body was read, so that its structure is unknown.</param>
+    public static AnswerForm Of(int status, string? type, Uri? redirect, string body, bool isCut)
+    {
+        List<(string, string)> traits =
+        [
+            ("status", FormattableString.Invariant($"{status}")), ("type", type ?? ""),
+            ("redirect", redirect is null ? "" : Mask(redirect.AbsolutePath)),
+        ];
+        if (isCut || string.IsNullOrWhiteSpace(body))
+        {
+            return new AnswerForm(traits) { IsCut = isCut };
+        }
+
+        try
+        {
+            using var json = JsonDocument.Parse(body.TrimStart('\uFEFF'));
+            var root = json.RootElement;
+            traits.AddRange(TraitsOf(root, Body, isOutcome: true, depth: 0).Take(MaxTraits));
+            return new AnswerForm(traits) { IsStructured = true, ReportsError = IsError(root) };
+        }
+        catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
+        {
+            return new AnswerForm(Gist(body) is { } gist ? [.. traits, (Body, gist)] : traits);
+        }
+    }
+
+    /// <summary>Returns the traits that all the forms share.</summary>
+    public static AnswerForm CommonTo(IEnumerable<AnswerForm> forms) => forms.Aggregate((common, next) =>
+        new(common._traits.Intersect(next._traits)) { IsStructured = common.IsStructured && next.IsStructured });
+
+    /// <summary>Returns true if an answer has all the traits of this form. It may have more.</summary>
+    public bool Fits(AnswerForm answer) => _traits.All(trait => answer._traits.Contains(trait)
+        || (answer.IsCut && trait.Place.StartsWith(Body, StringComparison.Ordinal)));
+
+    /// <param name="isOutcome">True if the value itself may say whether the request succeeded.</param>
+    private static IEnumerable<(string, string)> TraitsOf(JsonElement value, string place, bool isOutcome, int depth)
+    {
+        var isBoolean = value.ValueKind is JsonValueKind.True or JsonValueKind.False;
+        yield return (place, isBoolean ? "Boolean" : value.ValueKind.ToString());
+        if (value.ValueKind == JsonValueKind.Object && depth < MaxDepth)
+        {
+            var members = value.EnumerateObject().SelectMany(member =>
+                TraitsOf(member.Value, $"{place}.{member.Name}", OutcomeName().IsMatch(member.Name), depth + 1));
+            foreach (var trait in members)
+            {
+                yield return trait;
+            }
+        }
+        else if (value.ValueKind == JsonValueKind.Array)
+        {
+            // The other elements are usually records, which come and go. A leading Boolean is an outcome.
+            if (value.GetArrayLength() > 0 && value[0].ValueKind is JsonValueKind.True or JsonValueKind.False)
+            {
+                yield return (place + "[0]", value[0].GetRawText());
+            }
+        }
+        else if (isOutcome && value.ValueKind != JsonValueKind.Object)
+        {
+            // A number at the root is a count or an id, which may stay the same for a while.
+            var isCode = depth > 0 && value.ValueKind == JsonValueKind.Number;
+            yield return (place + "=", isCode ? value.GetRawText() : Mask(value.GetRawText()));
+        }
+    }
+
+    private static bool IsError(JsonElement root) => root.ValueKind == JsonValueKind.Object
+        && root.EnumerateObject().Any(member => member.Name.ToLowerInvariant() switch
+        {
+            "error" or "errors" => Spaces().Replace(member.Value.GetRawText(), "")
+                is not ("null" or "false" or "0" or "\"\"" or "[]" or "{}"),
+            "success" or "ok" => member.Value.ValueKind == JsonValueKind.False,
+            _ => false,
+        });
+
+    /// <summary>Returns the title of a page, the first elements of other markup, or the beginning of a text.</summary>
+    private static string? Gist(string body)
+    {
+        var text = body.TrimStart();
+        if (!text.StartsWith('<'))
+        {
+            return Mask(text);
+        }
+
+        if (Title().Match(text) is { Success: true } title)
+        {
+            return Mask(title.Groups[1].Value);
+        }
+
+        var names = Element().Matches(text).Take(2).Select(element => element.Value).ToList();
+        return names is [] or ["<html", ..] ? null : string.Concat(names);
+    }
+
+    /// <summary>Replaces every word with a digit, since it is probably an id, a count or a time.</summary>
+    private static string Mask(string text)
+    {
+        var start = text.Trim();
+        var masked = WordWithDigit().Replace(start[..Math.Min(start.Length, 10 * MaxGistChars)], "#");
+        return masked[..Math.Min(masked.Length, MaxGistChars)];
+    }
+
+    [GeneratedRegex(@"^(?:status|result|outcome|code|errno|(?:status|result|err|error)_?code|success|ok|acknowledged)$", RegexOptions.IgnoreCase)]
+    private static partial Regex OutcomeName();
+
+    [GeneratedRegex(@"[\w-]*\d[\w-]*", RegexOptions.NonBacktracking)]
+    private static partial Regex WordWithDigit();
+
+    [GeneratedRegex("<title>([^<]*)</title>", RegexOptions.IgnoreCase | RegexOptions.NonBacktracking)]
+    private static partial Regex Title();
+
+    [GeneratedRegex("<[A-Za-z][A-Za-z:]*")]
+    private static partial Regex Element();
+
+    [GeneratedRegex(@"\s+")]
+    private static partial Regex Spaces();
+}
