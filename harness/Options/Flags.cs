@@ -240,7 +240,8 @@ internal static class Flags
         "Requests per second to the application.", 20, "20, or half of what it serves");
 
     public static readonly Flag<string?> AppTrust = Maybe(OfLoad, "--app-trust", new ValueForm<string>(
-            "FILE|any", (text, directory) => text == "any" ? text : Forms.ExistingFile("").Read(text, directory), text => [text]),
+            "FILE|any", (text, directory) => text == "any" ? text : Forms.ExistingFile("").Read(text, directory),
+            text => [text]),
         "Trusts the application's certificate, or its authority, in this PEM file; any skips the check.");
 
     public static readonly Flag<long> Warmup = Add(OfLoad, "--warmup", Forms.Duration(zeroAllowed: true),

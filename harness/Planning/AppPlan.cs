@@ -113,7 +113,8 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
             yield return $"{Script.Describe(request)} is sent once, and its cookies and values are kept";
         }
 
-        yield return $"{(Rate is null ? "up to " : "")}{rate} requests a second go to {Script.Describe(Script.Probe)}, {total}{harm}";
+        var bound = Rate is null ? "up to " : "";
+        yield return $"{bound}{rate} requests a second go to {Script.Describe(Script.Probe)}, {total}{harm}";
         if (Script.ReadBack is { } read)
         {
             yield return $"{Script.Describe(read)} reads one write of {AppProber.WritesPerSpotCheck} at once, and "

@@ -100,8 +100,8 @@ internal static class RolesChart
 
         if (run.Summary.App?.Losses?.Periods is [_, ..] lostByApp)
         {
-            bands.AddRange(lostByApp.Select(each =>
-                new Band(-ticks.Count, new Period(each.StartNs, each.EndNs + WindowSeries.WindowNs), AppLost, Label: "")));
+            var periods = lostByApp.Select(each => new Period(each.StartNs, each.EndNs + WindowSeries.WindowNs));
+            bands.AddRange(periods.Select(period => new Band(-ticks.Count, period, AppLost, Label: "")));
             ticks.Add(new Tick(-ticks.Count, "app lost"));
         }
 
@@ -143,7 +143,8 @@ internal static class RolesChart
             double until = i + 1 < labelled.Count ? findings.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
             string whose = findings.Run.Summary.App is null ? "" : " of the harness";
             string bound = findings.Run.Summary.Check.IsLossExact ? "" : "at least ";
-            string text = Units.Nanos(outage.WriteNs) + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")}{whose} lost" : "");
+            string text = Units.Nanos(outage.WriteNs)
+                + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")}{whose} lost" : "");
             if (until - start >= MinLabelledShare * (x.Max - x.Min))
             {
                 yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)

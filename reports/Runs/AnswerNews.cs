@@ -16,7 +16,8 @@ internal static class AnswerNews
         {
             string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
             place += summary.FreshWrites?.Lost == lost ? ", but only over new connections" : "";
-            string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write") + " lost" + whose + place;
+            string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write")
+                + " lost" + whose + place;
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
         }
 
@@ -29,7 +30,8 @@ internal static class AnswerNews
         if (findings.PossiblyLostWrites > 0)
         {
             string noun = lost > 0 ? "more write" : "acknowledged write";
-            yield return new News(NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost" + whose);
+            yield return new News(
+                NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost" + whose);
         }
 
         bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };

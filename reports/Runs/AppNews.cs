@@ -30,7 +30,8 @@ internal static partial class AppNews
     }
 
     public static IEnumerable<News> Of(Findings findings) =>
-        findings.Run.Summary.App is { } app ? [.. OfOutages(app, findings), .. OfLosses(app), .. Doubts(app, findings)] : [];
+        findings.Run.Summary.App is { } app
+            ? [.. OfOutages(app, findings), .. OfLosses(app), .. Doubts(app, findings)] : [];
 
     public static IEnumerable<KeyTile> Tiles(Summary summary)
     {
@@ -43,8 +44,8 @@ internal static partial class AppNews
         if (summary.App is { Losses: { } losses } app)
         {
             string bound = app.IsLossExact ? "" : "at least; ";
-            yield return new KeyTile(
-                "application's lost writes", Units.Count(losses.Lost), $"{bound}of {Units.Count(losses.Acknowledged)} acknowledged");
+            yield return new KeyTile("application's lost writes", Units.Count(losses.Lost),
+                $"{bound}of {Units.Count(losses.Acknowledged)} acknowledged");
         }
     }
 
@@ -90,7 +91,8 @@ internal static partial class AppNews
         }
         else if (back.Count == app.Recoveries.Count && app.Health is AppHealth.Steady or AppHealth.Serving)
         {
-            string text = app.KnowsOnlyStatus ? "The application's status showed no outage" : "The application had no outage";
+            string text = app.KnowsOnlyStatus ? "The application's status showed no outage"
+                : "The application had no outage";
             yield return new News(NewsRank.Outage, text + (app.OnlyReads ? ", but its request only reads" : ""));
         }
     }
@@ -100,7 +102,8 @@ internal static partial class AppNews
     {
         if (app is { KnowsOnlyStatus: true, IsStuck: false })
         {
-            yield return new News(NewsRank.Aftermath, "Only the status of its answers was checked; --app-expect checks their text");
+            yield return new News(NewsRank.Aftermath,
+                "Only the status of its answers was checked; --app-expect checks their text");
         }
 
         if (app.RequestsPerSecond is < AppLog.RequestsPerSecond and int rate)
@@ -111,7 +114,8 @@ internal static partial class AppNews
 
         if (PassedOnlyKills(app, findings))
         {
-            yield return new News(NewsRank.Aftermath, "A kill closes all connections, so a pool that stays on the old primary was not tested");
+            yield return new News(NewsRank.Aftermath,
+                "A kill closes all connections, so a pool that stays on the old primary was not tested");
         }
     }
 
@@ -140,8 +144,10 @@ internal static partial class AppNews
         List<News> news = [];
         if (losses.Lost > 0)
         {
-            string gone = losses.Lost == 1 ? $"1 of the {answered} is gone" : $"{Units.Count(losses.Lost)} {answered} are gone";
-            string never = losses.NeverStored == 0 ? "" : $"; {Units.Count(losses.NeverStored)} of them were never stored";
+            string gone = losses.Lost == 1 ? $"1 of the {answered} is gone"
+                : $"{Units.Count(losses.Lost)} {answered} are gone";
+            string never = losses.NeverStored == 0 ? ""
+                : $"; {Units.Count(losses.NeverStored)} of them were never stored";
             news.Add(new News(NewsRank.WrongAnswer, $"In the application, {Bound(app)}{gone}{never}"));
         }
 

@@ -188,7 +188,8 @@ internal static class RunTiles
             context += $", {Units.Count(check.UnreadWrites.Value)} never read";
         }
 
-        return new(findings.Run.Summary.App is null ? "lost writes" : "harness's lost writes", LossText.Count(findings), context);
+        string name = findings.Run.Summary.App is null ? "lost writes" : "harness's lost writes";
+        return new(name, LossText.Count(findings), context);
     }
 
     /// <summary>Returns the longest incident, unless the banner opens with it, and the availability of keys.</summary>

@@ -49,7 +49,8 @@ public static class AppWords
 
         if (app.Losses is { Lost: > 0 } losses)
         {
-            yield return new Cause(CauseKind.AppLostWrites, $"the application lost {Bound(app)}{Units.Count(losses.Lost, "write")}");
+            yield return new Cause(CauseKind.AppLostWrites,
+                $"the application lost {Bound(app)}{Units.Count(losses.Lost, "write")}");
         }
     }
 }

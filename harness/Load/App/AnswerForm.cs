@@ -24,7 +24,7 @@ internal sealed partial class AnswerForm
     /// <summary>True if the body is JSON, whose structure is the same for every record.</summary>
     public bool IsStructured { get; private init; }
 
-    /// <summary>True if the form says something about the body, and not only about the status and the headers.</summary>
+    /// <summary>True if the form says something about the body, beyond the status and the headers.</summary>
     public bool CoversBody => _traits.Any(trait => trait.Place.StartsWith(Body, StringComparison.Ordinal));
 
     private bool IsCut { get; init; }
@@ -129,7 +129,9 @@ internal sealed partial class AnswerForm
         return masked[..Math.Min(masked.Length, MaxGistChars)];
     }
 
-    [GeneratedRegex(@"^(?:status|result|outcome|code|errno|(?:status|result|err|error)_?code|success|ok|acknowledged)$", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        "^(?:status|result|outcome|code|errno|(?:status|result|err|error)_?code|success|ok|acknowledged)$",
+        RegexOptions.IgnoreCase)]
     private static partial Regex OutcomeName();
 
     [GeneratedRegex(@"[\w-]*\d[\w-]*", RegexOptions.NonBacktracking)]

@@ -178,7 +178,8 @@ internal sealed partial class AppClient(
         };
         var type = response.Content.Headers.ContentType?.MediaType;
         var cookies = Header(response, "Set-Cookie").Select(each => CookieValue().Match(each).Value).ToList();
-        var values = script.PathsUsedOf(request).Select(path => (Path: path, Value: ValueOf(path, response, body, url)));
+        var values = script.PathsUsedOf(request)
+            .Select(path => (Path: path, Value: ValueOf(path, response, body, url)));
         return new AppAnswer(reply, $"answers {status}{meaning}", status)
         {
             Body = body,

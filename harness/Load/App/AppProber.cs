@@ -172,7 +172,8 @@ internal sealed class AppProber(AppScript script, AppClient client, AppSuccess s
             }
 
             var returned = script.ReturnedPath is null ? "/" : answer.Values.GetValueOrDefault(script.ReturnedPath);
-            _writes.Add(new AppWrite(index, values with { Returned = returned ?? "/" }, answer.Status, returned is not null));
+            var written = values with { Returned = returned ?? "/" };
+            _writes.Add(new AppWrite(index, written, answer.Status, HasId: returned is not null));
             return _writes[^1];
         }
     }

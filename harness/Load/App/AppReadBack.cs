@@ -57,11 +57,14 @@ internal sealed record AppReadBack(List<AppWrite> Writes, List<AppWrite> Gone)
     {
         var status = Writes.CountBy(write => write.Status).MaxBy(each => each.Value).Key;
         string[] named = AreIdsOurs ? [.. Gone.Take(MaxNamedIds).Select(write => write.Values.Id.ToString())] : [];
-        var times = Gone.Select(write => calls[write.Call].SentNanos).Select(at => new Period(at, at + Outage.CalmNanos));
+
+        // Each write is extended for the union, so that writes in quick succession form one period.
+        var times = Gone.Select(write => calls[write.Call].SentNanos);
+        var periods = Period.Union(times.Select(at => new Period(at, at + Outage.CalmNanos)));
         return new AppLosses(Writes.Count, status, Gone.Count, Unread, named)
         {
             IsUnproven = !IsProven, NeverStored = neverStored,
-            Periods = [.. Period.Union(times).Select(time => new AppLossPeriod(time.From, time.Until - Outage.CalmNanos))],
+            Periods = [.. periods.Select(each => new AppLossPeriod(each.From, each.Until - Outage.CalmNanos))],
         };
     }
 }

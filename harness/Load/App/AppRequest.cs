@@ -38,7 +38,8 @@ internal sealed partial class AppRequest
 
             if (header.Name.Equals("X-Request-Type", AnyCase) && header.Value(SampleValues).Equals("GraphQL", AnyCase))
             {
-                throw line.Wrong("this short form is not supported; send the query as JSON, as in {\"query\": \"...\"}");
+                throw line.Wrong(
+                    "this short form is not supported; send the query as JSON, as in {\"query\": \"...\"}");
             }
 
             if (header.Name.Equals("Authorization", AnyCase) && ComputedLogin().IsMatch(header.Value(SampleValues)))

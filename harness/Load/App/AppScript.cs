@@ -27,7 +27,8 @@ internal sealed partial class AppScript
         Func<HttpLine, string> readFile)
     {
         var all = HttpFile.Parse(lines);
-        UsageException.ThrowIf(all.Count == 0, $"{name} has no request; add one, such as POST http://localhost:8080/orders");
+        UsageException.ThrowIf(
+            all.Count == 0, $"{name} has no request; add one, such as POST http://localhost:8080/orders");
         var choice = RequestChoice.Of(name, all, chosen);
         List<string> secrets = [];
         HashSet<WrittenRequest> prepared = [];
@@ -50,7 +51,8 @@ internal sealed partial class AppScript
         }
 
         // A request whose answer another one uses is sent once before it, whether or not the user has named it.
-        (AppRequest Request, string? ReturnedPath) Compile(WrittenRequest written, WrittenRequest? write, Uri? earlierUrl)
+        (AppRequest Request, string? ReturnedPath) Compile(
+            WrittenRequest written, WrittenRequest? write, Uri? earlierUrl)
         {
             var variables = new HttpVariables(written.OrThrow(), write, all, environment);
             var request = new AppRequest(written, variables, readFile, earlierUrl);

@@ -3,7 +3,7 @@ using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Load.App;
 
-/// <summary>The cookies and values that the requests before the load have brought. It does not change afterwards.</summary>
+/// <summary>The cookies and values from the requests before the load. They do not change afterwards.</summary>
 internal sealed class AppSession
 {
     private const int MinSecretLength = 4;
@@ -42,8 +42,9 @@ internal sealed class AppSession
 
         var written = message.Headers.NonValidated.TryGetValues("Cookie", out var values)
             ? values.SelectMany(value => value.Split(';', StringSplitOptions.TrimEntries)).ToList() : [];
+        var cookies = written.UnionBy(kept, each => each.Split('=')[0]);
         message.Headers.Remove("Cookie");
-        message.Headers.TryAddWithoutValidation("Cookie", string.Join("; ", written.UnionBy(kept, each => each.Split('=')[0])));
+        message.Headers.TryAddWithoutValidation("Cookie", string.Join("; ", cookies));
     }
 
     public string Redact(string text)

@@ -3,7 +3,7 @@ using Testbed.Results;
 
 namespace Testbed.Harness.Load.App;
 
-/// <summary>Decides whether an answer with a good status is a success. It must look like those before any fault.</summary>
+/// <summary>Decides whether an answer with a good status looks like the successes before any fault.</summary>
 /// <param name="expected">The text of <c>--app-expect</c>, which replaces all other rules, or null.</param>
 internal sealed partial class AppSuccess(string? expected)
 {
@@ -33,7 +33,8 @@ internal sealed partial class AppSuccess(string? expected)
         if (form.ReportsError)
         {
             var isLimited = RateLimit().IsMatch(answer.Body.AsSpan(0, Math.Min(answer.Body.Length, MaxSearchedChars)));
-            return isLimited ? Failure(AppReply.RateLimited, "with a rate limit") : Failure(AppReply.Failed, "with an error");
+            return isLimited ? Failure(AppReply.RateLimited, "with a rate limit")
+                : Failure(AppReply.Failed, "with an error");
         }
 
         return _usual?.Fits(form) != false ? answer : Failure(AppReply.Failed, "in another form than before");

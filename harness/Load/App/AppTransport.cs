@@ -74,7 +74,8 @@ internal static class AppTransport
                 return false;
             }
 
-            if (errors == SslPolicyErrors.None || trusted.Any(each => each.RawDataMemory.Span.SequenceEqual(server.RawData)))
+            if (errors == SslPolicyErrors.None
+                || trusted.Any(each => each.RawDataMemory.Span.SequenceEqual(server.RawData)))
             {
                 return true;
             }

@@ -51,7 +51,8 @@ internal sealed class AppTrial(AppScript script, AppClient client, AppProber pro
         {
             if (capacity < 1.5 * MinRate)
             {
-                return $"the application serves only {Units.Three(capacity)} requests a second, which is too few to time an outage";
+                return $"the application serves only {Units.Three(capacity)} requests a second, "
+                    + "which is too few to time an outage";
             }
 
             // At half of its capacity, the application clears the backlog of an outage as fast as it grew.
@@ -108,7 +109,7 @@ internal sealed class AppTrial(AppScript script, AppClient client, AppProber pro
         return answers.All(answer => answer.IsOk) ? count * 1e9 / Math.Max(1, clock.NowNanos - begun) : 0;
     }
 
-    /// <summary>Waits until the requests have succeeded for a second, and often enough to show their usual form.</summary>
+    /// <summary>Waits until the requests have succeeded for a second, and often enough to show their form.</summary>
     private async Task<string?> AwaitSuccessesAsync(CancellationToken cancel)
     {
         var start = prober.FirstPacedCall;
@@ -132,6 +133,7 @@ internal sealed class AppTrial(AppScript script, AppClient client, AppProber pro
         }
 
         var failure = answered.FindLast(each => !each.Item.IsOk).Item.Words ?? "gives no answer";
-        return Failed(prober.Calls().Exists(call => call.IsOk) ? "some requests" : "the request", script.Probe, failure);
+        var which = prober.Calls().Exists(call => call.IsOk) ? "some requests" : "the request";
+        return Failed(which, script.Probe, failure);
     }
 }

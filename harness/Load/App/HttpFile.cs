@@ -104,7 +104,8 @@ internal sealed partial class HttpFile
     private WrittenRequest ReadRequestLine(HttpLine line, string? name)
     {
         var text = line.Text;
-        while (Next is { } next && (UrlContinuation().IsMatch(next) || (text[^1] is '?' or '&' && next is [' ' or '\t', ..])))
+        while (Next is { } next
+            && (UrlContinuation().IsMatch(next) || (text[^1] is '?' or '&' && next is [' ' or '\t', ..])))
         {
             text += _lines.Dequeue().Text.Trim();
         }
@@ -201,7 +202,8 @@ internal sealed partial class HttpFile
     private static void RemoveComments(WrittenRequest request)
     {
         var body = request.Body;
-        var type = request.Headers.Find(header => header.Name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)).Value;
+        var type = request.Headers
+            .Find(header => header.Name.Equals("Content-Type", StringComparison.OrdinalIgnoreCase)).Value;
         var first = body.Find(line => !IsComment(line.Text) && line.Text.Trim().Length > 0);
         var hasNoComments = type is null ? first is null || first.Text.TrimStart() is ['{' or '[', ..]
             : TypeWithoutComments().IsMatch(type.Text);
@@ -257,7 +259,8 @@ internal sealed partial class HttpFile
     // A query may have spaces, as OData's filters do.
     // Without a method, only a scheme, a path or a variable distinguishes a URL from a stray word.
     [GeneratedRegex(
-        $@"^(?:(?<method>{Methods})\s+|(?=https?://|/|\{{\{{))" + @"(?<url>(?>\{\{[^{}]*\}\}|\S|(?<=\?.*) (?! *(?:HTTP/|#|//)))+)(?:\s+HTTP/(?<version>.+))?$",
+        $@"^(?:(?<method>{Methods})\s+|(?=https?://|/|\{{\{{))"
+        + @"(?<url>(?>\{\{[^{}]*\}\}|\S|(?<=\?.*) (?! *(?:HTTP/|#|//)))+)(?:\s+HTTP/(?<version>.+))?$",
         RegexOptions.IgnoreCase)]
     private static partial Regex RequestLine();
 

@@ -128,6 +128,9 @@ internal sealed partial class HttpVariables(
     [GeneratedRegex(@"(?<=^\$env)\.|[\s(,]+")]
     private static partial Regex Separator();
 
-    [GeneratedRegex(@"^(?<request>[\w-]+)\.response\.(?:(?<kind>body)(?:\.\*|\.\$(?<path>[\w.\[\]-]*)|(?<path>\.\w[\w.\[\]-]*))|(?<kind>headers)(?<path>\.[\w-]+))$")]
+    [GeneratedRegex(
+        @"^(?<request>[\w-]+)\.response\.(?:"
+        + @"(?<kind>body)(?:\.\*|\.\$(?<path>[\w.\[\]-]*)|(?<path>\.\w[\w.\[\]-]*))"
+        + @"|(?<kind>headers)(?<path>\.[\w-]+))$")]
     private static partial Regex ResponsePart();
 }

@@ -41,9 +41,10 @@ internal sealed partial class RecordCheck
         ShowsFreshValue = written.All(read => read.Mentions > _echoes);
 
         // An error of the server cannot stand for a missing record, because an outage looks the same.
-        if (invented.All(read => read.Answer is { Form: not null, Status: < 500, Reply: AppReply.Ok or AppReply.Failed }))
+        var answers = invented.Select(read => read.Answer).ToList();
+        if (answers.All(answer => answer is { Form: not null, Status: < 500, Reply: AppReply.Ok or AppReply.Failed }))
         {
-            _missing = AnswerForm.CommonTo(invented.Select(read => read.Answer.Form!));
+            _missing = AnswerForm.CommonTo(answers.Select(answer => answer.Form!));
         }
     }
 
@@ -55,7 +56,8 @@ internal sealed partial class RecordCheck
         read.Answer is { IsOk: true, Form: { } form } && (!form.ReportsError || read.Mentions > 0);
 
     /// <summary>Returns true if an id that the application chose cannot be given to another record.</summary>
-    public static bool IsUnique(string returned) => Token().Matches(returned).Any(word => Guid.TryParse(word.Value, out _));
+    public static bool IsUnique(string returned) =>
+        Token().Matches(returned).Any(word => Guid.TryParse(word.Value, out _));
 
     /// <summary>Returns an id of the same format that the application has not given out.</summary>
     /// <param name="other">The id of another write, which shows the part that varies.</param>
@@ -67,7 +69,8 @@ internal sealed partial class RecordCheck
         static string Changed(string word)
         {
             // The sum still fits into the 32 bits of a typical column.
-            if (word.Length <= 18 && long.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
+            if (word.Length <= 18
+                && long.TryParse(word, NumberStyles.None, CultureInfo.InvariantCulture, out var number))
             {
                 return (number + 1_000_000_000).ToString(CultureInfo.InvariantCulture);
             }

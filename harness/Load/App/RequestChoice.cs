@@ -74,7 +74,9 @@ internal sealed partial record RequestChoice(List<WrittenRequest> Logins, Writte
         return givesToken || PasswordField().IsMatch(body) || IsLogin(Origin().Replace(url, ""));
     }
 
-    [GeneratedRegex(@"(?:^|[/._-])(?:log-?[io]n|sign[-_]?in|sso|oauth2?|auth|authorize|saml2?)(?:[/._?-]|$)", RegexOptions.IgnoreCase)]
+    [GeneratedRegex(
+        @"(?:^|[/._-])(?:log-?[io]n|sign[-_]?in|sso|oauth2?|auth|authorize|saml2?)(?:[/._?-]|$)",
+        RegexOptions.IgnoreCase)]
     private static partial Regex LoginWord();
 
     [GeneratedRegex(@"^(?:\w+://)?[^/]*")]

@@ -49,7 +49,8 @@ internal sealed partial class WrittenRequest(string method, HttpLine url, Dictio
     /// <summary>Returns true if a text of this request refers to the answer of another.</summary>
     public bool Uses(WrittenRequest other, string text) => Reference().Matches(Expand(text) + text)
         .Select(found => found.Groups[1].Value)
-        .Any(name => other.Saved.ContainsKey(name) || name.StartsWith($"{other.Name}.response.", StringComparison.Ordinal));
+        .Any(name => other.Saved.ContainsKey(name)
+            || name.StartsWith($"{other.Name}.response.", StringComparison.Ordinal));
 
     [GeneratedRegex(@"\{\{\s*([^{}\s]+)\s*\}\}")]
     private static partial Regex Reference();

@@ -106,7 +106,7 @@ internal sealed class AppWatch : IAsyncDisposable
         return !IsGivenUp;
     }
 
-    /// <summary>Returns false if the application must not get the first fault, because it is in trouble already.</summary>
+    /// <summary>Returns false if the application is already in trouble, and so must get no fault.</summary>
     public async Task<bool> IsReadyAsync(CancellationToken cancel)
     {
         if (!await RequireAsync(_clock.NowNanos, cancel))
@@ -177,7 +177,10 @@ internal sealed class AppWatch : IAsyncDisposable
         var neverStored = _readBack?.NeverStored(_prober.SpotChecks()) ?? [];
         foreach (var index in neverStored)
         {
-            all[index] = all[index] with { Reply = AppReply.Failed, Words = "acknowledges writes that it does not store" };
+            all[index] = all[index] with
+            {
+                Reply = AppReply.Failed, Words = "acknowledges writes that it does not store",
+            };
         }
 
         var calls = AppLog.WithoutStalled(all[first..], [.. stalls], end);
@@ -193,7 +196,8 @@ internal sealed class AppWatch : IAsyncDisposable
             app.RateLimited == 0 ? null : $"the application's rate limit rejected {Units.Count(app.RateLimited, "request")}, "
                 + "which count as no failure, but blur its outages",
             _plan.Script is { OnlyReads: false, ReadBack: null }
-                ? "to count the application's lost writes, give --app a .http file with a request that reads an id back" : null,
+                ? "to count the application's lost writes, give --app a .http file with a request that reads an id back"
+                : null,
         ];
         var isCutShort = IsGivenUp && found.Failovers.Count < _run.Faults.Failovers;
         var causes = _whyNoFault is null ? AppWords.Causes(app, isCutShort)

@@ -144,7 +144,8 @@ internal static partial class Passwords
     // the arguments of a call that connects, which PHP's stack traces show.
     [GeneratedRegex(
         @"(?<=://[^:/\s]{0,99}:)\S{1,200}(?=@)|(?<=\w:)[^\s:]{1,200}(?=@(?:tcp|unix)\()"
-        + @"|(?<=(?:" + Secrets.Name + @"|\bpwd)\\?[""']?\s?(?:=>|=(?!>)|:)\s?)(?:\\?""[^""]{1,200}""|'[^']{1,200}'|[^\s;&]{1,200})"
+        + @"|(?<=(?:" + Secrets.Name + @"|\bpwd)\\?[""']?\s?(?:=>|=(?!>)|:)\s?)"
+        + @"(?:\\?""[^""]{1,200}""|'[^']{1,200}'|[^\s;&]{1,200})"
         + @"|(?<=(?:connect|__construct)\()['""][^\n]{1,400}?['""](?=\)|,\s?(?:\d|Array|NULL))",
         Options)]
     private static partial Regex InText();

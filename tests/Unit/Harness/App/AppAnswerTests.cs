@@ -33,7 +33,8 @@ public sealed class AppAnswerTests
             shop.App.Dialect = Dialect.Misleading[dialect];
             shop.Elected = () => shop.App.Lose(lost, ofOthers);
 
-            var summary = shop.Run(Numbered(shop.App.Dialect, "{{$guid}}"), "--failovers=1", "--limit=app.lost <= 0%").Summary;
+            var summary = shop.Run(
+                Numbered(shop.App.Dialect, "{{$guid}}"), "--failovers=1", "--limit=app.lost <= 0%").Summary;
 
             var app = summary.App!;
             Assert.Equal((lost, 0, true), (app.Losses!.Lost, app.Losses.NeverStored, app.IsLossExact));
@@ -71,7 +72,10 @@ public sealed class AppAnswerTests
     public void Writes_that_are_acknowledged_as_always_but_never_stored_are_an_outage()
     {
         using var shop = new Shop(new Pool(Stale.FailsForEver));
-        shop.App.Dialect = Dialect.Plain with { Refused = id => Dialect.Plain.Written($"{id}"), Written = _ => Dialect.Plain.Written("1") };
+        shop.App.Dialect = Dialect.Plain with
+        {
+            Refused = id => Dialect.Plain.Written($"{id}"), Written = _ => Dialect.Plain.Written("1"),
+        };
 
         var app = shop.Run(Orders, "--failovers=1").Summary.App!;
 
@@ -89,10 +93,12 @@ public sealed class AppAnswerTests
         using var shop = new Shop(new Pool(Stale.FailsForEver));
         shop.App.Dialect = Dialect.Plain with
         {
-            Written = _ => AppClientTests.Response(200, "<html><p>saved"), Refused = _ => AppClientTests.Response(200, "<html><p>no"),
+            Written = _ => AppClientTests.Response(200, "<html><p>saved"),
+            Refused = _ => AppClientTests.Response(200, "<html><p>no"),
         };
 
-        var run = shop.Run("POST http://app/orders", ["--failovers=1", .. expected is null ? [] : new[] { "--app-expect=" + expected }]);
+        var run = shop.Run(
+            "POST http://app/orders", ["--failovers=1", .. expected is null ? [] : new[] { "--app-expect=" + expected }]);
 
         Assert.Equal(health, run.Summary.App!.Health);
         Assert.Equal(isSaid, run.Text.Contains("Only the status", StringComparison.Ordinal));
@@ -109,12 +115,14 @@ public sealed class AppAnswerTests
         {
             { RequestUri.AbsolutePath: "/login" } when ++logins > 0 =>
                 AppClientTests.Response(200, "{\"token\": \"a-token\"}", "Set-Cookie", "sid=a-biscuit; Path=/"),
-            _ when $"{request.Headers.Authorization} {request.Headers.NonValidated["Cookie"]}" == "Bearer a-token sid=a-biscuit" => null,
+            _ when $"{request.Headers.Authorization} {request.Headers.NonValidated["Cookie"]}"
+                == "Bearer a-token sid=a-biscuit" => null,
             _ => AppClientTests.Response(401, ""),
         };
 
         var run = shop.Run(
-            "# @name a\nPOST http://app/login\n###\nPOST http://app/orders\nAuthorization: Bearer {{a.response.body.$.token}}",
+            "# @name a\nPOST http://app/login\n###\n"
+                + "POST http://app/orders\nAuthorization: Bearer {{a.response.body.$.token}}",
             "--failovers=1");
 
         Assert.Equal((1, AppHealth.Down), (logins, run.Summary.App!.Health));

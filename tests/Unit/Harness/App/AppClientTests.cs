@@ -36,7 +36,8 @@ public sealed class AppClientTests
     [Fact]
     public void The_page_after_a_form_is_no_part_of_the_write()
     {
-        var answer = Send("POST http://app/orders", path => Response(path == "/orders" ? 302 : 500, "", "Location", "/7"));
+        var answer = Send(
+            "POST http://app/orders", path => Response(path == "/orders" ? 302 : 500, "", "Location", "/7"));
 
         Assert.Equal((AppReply.Ok, "POST /orders"), (answer.Reply, Assert.Single(_asked)));
     }
@@ -132,7 +133,8 @@ public sealed class AppClientTests
         var time = new VirtualClock();
         var script = HttpFileTests.Parse(file);
         using var client = new AppClient(script, new Server(_asked, answer), time, text => text);
-        return time.Run(() => client.SendAsync(script.Probe, AppRequest.SampleValues, CancellationToken.None, followsForm));
+        return time.Run(
+            () => client.SendAsync(script.Probe, AppRequest.SampleValues, CancellationToken.None, followsForm));
     }
 
     private sealed class Server(List<string> asked, Func<string, HttpResponseMessage> answer) : HttpMessageHandler

@@ -24,10 +24,12 @@ internal sealed record Dialect(
             _ => Json("'data': {'add': null}, 'errors': [{'message': 'read only'}]"),
             (_, text) => Json($"'data': {{'order': {{'ref': '{text}'}}}}"), _ => Json("'data': {'order': null}")),
         ["code"] = new(
-            "body.$.data", id => Json($"'code': 0, 'msg': 'ok', 'data': {id}"), _ => Json("'code': 500, 'msg': 'read only', 'data': 0"),
+            "body.$.data", id => Json($"'code': 0, 'msg': 'ok', 'data': {id}"),
+            _ => Json("'code': 500, 'msg': 'read only', 'data': 0"),
             (_, text) => Json($"'results': [{{'ref': '{text}'}}]"), _ => Json("'results': []")),
         ["result"] = new(
-            "body.$.id", id => Json($"'result': 'Success', 'id': {id}"), id => Json($"'result': 'read only', 'id': {id}"),
+            "body.$.id", id => Json($"'result': 'Success', 'id': {id}"),
+            id => Json($"'result': 'read only', 'id': {id}"),
             (id, text) => Json($"'id': {id}, 'ref': '{text}'"), id => Json($"'id': {id}, 'missing': ''")),
         ["form"] = new(
             "headers.X-Id", id => With(Response(302, "", "Location", $"/orders/{id}"), id),

@@ -153,9 +153,9 @@ public sealed class HttpFileTests
         var script = Parse(Many, names.Split(','));
 
         string Place(AppRequest? request) => request is null ? "" : $"{request.Method} {request.Sample.AbsolutePath}";
-        Assert.Equal(
-            jobs, $"{string.Join(',', script.Preparations.Select(Place))} | {Place(script.Probe)} | {Place(script.ReadBack)}"
-                .Replace("//", "/", StringComparison.Ordinal));
+        var preparations = string.Join(',', script.Preparations.Select(Place));
+        var found = $"{preparations} | {Place(script.Probe)} | {Place(script.ReadBack)}";
+        Assert.Equal(jobs, found.Replace("//", "/", StringComparison.Ordinal));
     }
 
     [Theory]

@@ -53,7 +53,7 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
     /// <summary>Returns a status that replaces the answer to a request, or null.</summary>
     public Func<HttpRequestMessage, int?> Gate { get; set; } = _ => null;
 
-    /// <summary>Loses the latest orders, and lets other clients write under the numbers that have become free.</summary>
+    /// <summary>Loses the latest orders, and lets other clients write under their numbers.</summary>
     public void Lose(int count, int ofOthers)
     {
         Orders[^count..].ForEach(id => _texts.Remove(id));
@@ -79,7 +79,8 @@ internal sealed class PooledApp(Pool pool, VirtualClock time, Func<int?> primary
         var id = request.RequestUri!.Segments.ElementAtOrDefault(2);
         if (request.Method == HttpMethod.Get)
         {
-            return id is null || Orders.Contains(id) ? Dialect.Found(id, _texts.GetValueOrDefault(id ?? "", "another client"))
+            return id is null || Orders.Contains(id)
+                ? Dialect.Found(id, _texts.GetValueOrDefault(id ?? "", "another client"))
                 : Dialect.Missing(id);
         }
 

@@ -99,7 +99,8 @@ public sealed class ExternalStoreTests : IDisposable
                 && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--service" or "--relay-image")
-                && (subcommand.Name, o.Name) is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")
+                && (subcommand.Name, o.Name)
+                    is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")
                 && !(subcommand.Name == "rerun" && o.Name.StartsWith("--app", StringComparison.Ordinal))))
             {
                 var (value, beside) = SampleOf(option);
