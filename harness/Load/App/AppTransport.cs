@@ -86,7 +86,14 @@ internal static class AppTransport
             chain.ChainPolicy.DisableCertificateDownloads = true;
             chain.ChainPolicy.CustomTrustStore.AddRange(trusted);
             chain.ChainPolicy.ExtraStore.AddRange(given?.ChainPolicy.ExtraStore ?? []);
-            return errors == SslPolicyErrors.RemoteCertificateChainErrors && chain.Build(server);
+            if (errors == SslPolicyErrors.RemoteCertificateChainErrors && chain.Build(server))
+            {
+                return true;
+            }
+
+            // The platform's message for false names only this callback, which means nothing to the user.
+            throw new CryptographicException(
+                $"its certificate is not in the file of {TrustOption}, nor signed for this host by one that is");
         };
     }
 }
