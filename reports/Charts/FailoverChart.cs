@@ -88,7 +88,8 @@ internal static class FailoverChart
 
             if (failover.WritesDownNs is not null)
             {
-                string lost = failover.LostWrites is > 0 and long count ? $", {Units.Count(count)} lost" : "";
+                string whose = findings.Run.Summary.App is null ? "" : " of the harness's writes";
+                string lost = failover.LostWrites is > 0 and long count ? $", {Units.Count(count)}{whose} lost" : "";
                 double start = OutagesOf(failover, findings).Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
                 marks.Add(new TextMark(start, y, Units.Nanos(failover.WritesDownNs) + lost, Tone.Ink, Anchor.Left)
                 {

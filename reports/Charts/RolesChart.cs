@@ -24,7 +24,7 @@ internal static class RolesChart
     private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
     private static readonly Fill Lost = new("acknowledged, then lost", Tone.Ink, 0.75);
     private static readonly Fill HarnessLost = Lost with { Name = "harness's lost writes" };
-    private static readonly Fill AppLost = new("application's lost writes", Tone.Blue, 0.9);
+    private static readonly Fill AppLost = new("application's lost writes", Tone.Orange, 0.9);
     private static readonly Fill AppDown = new("application down", Tone.Blue, 0.5);
     private static readonly Fill AppPartlyDown = new("partly down", Tone.Blue, 0.2);
 
