@@ -10,9 +10,14 @@ namespace Testbed.Harness.Load.App;
 internal sealed partial class AnswerForm
 {
     private const string Body = "$";
+
+    /// <summary>The value of the trait that marks the end of a text.</summary>
+    private const string End = "";
+
     private const int MaxDepth = 4;
     private const int MaxTraits = 200;
-    private const int MaxGistChars = 40;
+    private const int MaxWords = 12;
+    private const int MaxSearchedChars = 400;
 
     private readonly HashSet<(string Place, string Value)> _traits;
 
@@ -25,7 +30,7 @@ internal sealed partial class AnswerForm
     public bool IsStructured { get; private init; }
 
     /// <summary>True if the form says something about the body, beyond the status and the headers.</summary>
-    public bool CoversBody => _traits.Any(trait => trait.Place.StartsWith(Body, StringComparison.Ordinal));
+    public bool CoversBody => _traits.Any(trait => IsOfBody(trait.Place) && trait.Value != End);
 
     private bool IsCut { get; init; }
 
@@ -36,11 +41,11 @@ internal sealed partial class AnswerForm
         List<(string, string)> traits =
         [
             ("status", FormattableString.Invariant($"{status}")), ("type", type ?? ""),
-            ("redirect", redirect is null ? "" : Mask(redirect.AbsolutePath)),
+            .. WordsOf(redirect?.AbsolutePath ?? "", "redirect"),
         ];
-        if (isCut || string.IsNullOrWhiteSpace(body))
+        if (isCut)
         {
-            return new AnswerForm(traits) { IsCut = isCut };
+            return new AnswerForm(traits) { IsCut = true };
         }
 
         try
@@ -52,7 +57,7 @@ internal sealed partial class AnswerForm
         }
         catch (Exception e) when (e is JsonException or InvalidOperationException or ArgumentException)
         {
-            return new AnswerForm(Gist(body) is { } gist ? [.. traits, (Body, gist)] : traits);
+            return new AnswerForm(Gist(body) is { } gist ? [.. traits, .. WordsOf(gist, Body)] : traits);
         }
     }
 
@@ -61,8 +66,10 @@ internal sealed partial class AnswerForm
         new(common._traits.Intersect(next._traits)) { IsStructured = common.IsStructured && next.IsStructured });
 
     /// <summary>Returns true if an answer has all the traits of this form. It may have more.</summary>
-    public bool Fits(AnswerForm answer) => _traits.All(trait => answer._traits.Contains(trait)
-        || (answer.IsCut && trait.Place.StartsWith(Body, StringComparison.Ordinal)));
+    public bool Fits(AnswerForm answer) =>
+        _traits.All(trait => answer._traits.Contains(trait) || (answer.IsCut && IsOfBody(trait.Place)));
+
+    private static bool IsOfBody(string place) => place.StartsWith(Body, StringComparison.Ordinal);
 
     /// <param name="isOutcome">True if the value itself may say whether the request succeeded.</param>
     private static IEnumerable<(string, string)> TraitsOf(JsonElement value, string place, bool isOutcome, int depth)
@@ -78,19 +85,23 @@ internal sealed partial class AnswerForm
                 yield return trait;
             }
         }
-        else if (value.ValueKind == JsonValueKind.Array)
+        else if (value.ValueKind == JsonValueKind.Array && value.GetArrayLength() > 0)
         {
-            // The other elements are usually records, which come and go. A leading Boolean is an outcome.
-            if (value.GetArrayLength() > 0 && value[0].ValueKind is JsonValueKind.True or JsonValueKind.False)
-            {
-                yield return (place + "[0]", value[0].GetRawText());
-            }
+            // A leading Boolean is an outcome. Other elements are usually records, so only their presence counts.
+            var isFlag = value[0].ValueKind is JsonValueKind.True or JsonValueKind.False;
+            yield return (place + "[0]", isFlag ? value[0].GetRawText() : "element");
         }
-        else if (isOutcome && value.ValueKind != JsonValueKind.Object)
+        else if (isOutcome && depth > 0 && value.ValueKind == JsonValueKind.Number)
         {
-            // A number at the root is a count or an id, which may stay the same for a while.
-            var isCode = depth > 0 && value.ValueKind == JsonValueKind.Number;
-            yield return (place + "=", isCode ? value.GetRawText() : Mask(value.GetRawText()));
+            // Only a named number is a code. One at the root is a count or an id, which may stay the same for a while.
+            yield return (place + "=", value.GetRawText());
+        }
+        else if (isOutcome && value.ValueKind is not (JsonValueKind.Object or JsonValueKind.Array))
+        {
+            foreach (var trait in WordsOf(value.GetRawText(), place))
+            {
+                yield return trait;
+            }
         }
     }
 
@@ -103,30 +114,37 @@ internal sealed partial class AnswerForm
             _ => false,
         });
 
-    /// <summary>Returns the title of a page, the first elements of other markup, or the beginning of a text.</summary>
+    /// <summary>Returns the title of a page, the first elements of other markup, or all of a plain text.</summary>
     private static string? Gist(string body)
     {
         var text = body.TrimStart();
         if (!text.StartsWith('<'))
         {
-            return Mask(text);
+            return text;
         }
 
         if (Title().Match(text) is { Success: true } title)
         {
-            return Mask(title.Groups[1].Value);
+            return title.Groups[1].Value;
         }
 
         var names = Element().Matches(text).Take(2).Select(element => element.Value).ToList();
         return names is [] or ["<html", ..] ? null : string.Concat(names);
     }
 
-    /// <summary>Replaces every word with a digit, since it is probably an id, a count or a time.</summary>
-    private static string Mask(string text)
+    /// <summary>
+    /// Returns a trait for each of the first words, and for the end of a short text. All numbers and GUIDs are alike.
+    /// Any other word with a digit gives no trait, because it may be a random id, and the next one may have no digit.
+    /// </summary>
+    private static IEnumerable<(string, string)> WordsOf(string text, string place)
     {
-        var start = text.Trim();
-        var masked = WordWithDigit().Replace(start[..Math.Min(start.Length, 10 * MaxGistChars)], "#");
-        return masked[..Math.Min(masked.Length, MaxGistChars)];
+        var start = text.TrimStart();
+        start = start[..Math.Min(start.Length, MaxSearchedChars)];
+        var words = Word().Matches(start).Select(word => Number().IsMatch(word.Value) ? "#" : word.Value);
+        return
+            from word in words.Append(End).Take(MaxWords).Index()
+            where !word.Item.Any(char.IsDigit)
+            select (FormattableString.Invariant($"{place} word {word.Index}"), word.Item);
     }
 
     [GeneratedRegex(
@@ -134,8 +152,11 @@ internal sealed partial class AnswerForm
         RegexOptions.IgnoreCase)]
     private static partial Regex OutcomeName();
 
-    [GeneratedRegex(@"[\w-]*\d[\w-]*", RegexOptions.NonBacktracking)]
-    private static partial Regex WordWithDigit();
+    [GeneratedRegex(@"[\w-]+|\S")]
+    private static partial Regex Word();
+
+    [GeneratedRegex(@"^(?:\d+|[\dA-Fa-f-]{16,})$")]
+    private static partial Regex Number();
 
     [GeneratedRegex("<title>([^<]*)</title>", RegexOptions.IgnoreCase | RegexOptions.NonBacktracking)]
     private static partial Regex Title();

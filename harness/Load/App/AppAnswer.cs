@@ -7,7 +7,10 @@ namespace Testbed.Harness.Load.App;
 /// <param name="Lead">The beginning of <see cref="Words"/>.</param>
 internal sealed record AppAnswer(AppReply Reply, string Lead, int Status = 0)
 {
-    /// <summary>The beginning of the body. It may hold secrets, so only <see cref="Words"/> may be shown.</summary>
+    /// <summary>
+    /// The beginning of the body, or the target of a form's redirect. It may hold secrets, so only <see cref="Words"/>
+    /// may be shown.
+    /// </summary>
     public string Body { get; init; } = "";
 
     /// <summary>Null if there was no complete answer.</summary>

@@ -19,7 +19,7 @@ internal sealed partial class AppClient(
 
     private const int MaxRedirects = 5;
     private const int MaxBodyBytes = 256 * 1024;
-    private const int MaxQuotedChars = 160;
+    private const int MaxQuotedChars = 200;
 
     private readonly HttpMessageInvoker _http = new(handler);
     private readonly AppSession _session = new();
@@ -149,7 +149,10 @@ internal sealed partial class AppClient(
             {
                 // The write is complete, so the next page must count neither for its time nor for its outcome.
                 var place = target;
-                ofForm = Classify(request, response, body: "", url, target) with { Quote = () => Place(place) };
+                ofForm = Classify(request, response, body: "", url, target) with
+                {
+                    Body = place!.PathAndQuery, Quote = () => Place(place),
+                };
                 if (!followsForm || !AppRequest.IsSameOrigin(target!, request.Sample))
                 {
                     return ofForm;

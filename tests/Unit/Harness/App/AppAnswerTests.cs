@@ -96,13 +96,67 @@ public sealed class AppAnswerTests
             Written = _ => AppClientTests.Response(200, "<html><p>saved"),
             Refused = _ => AppClientTests.Response(200, "<html><p>no"),
         };
+        string[] options = expected is null ? [] : ["--app-expect=" + expected];
 
-        var run = shop.Run(
-            "POST http://app/orders", ["--failovers=1", .. expected is null ? [] : new[] { "--app-expect=" + expected }]);
+        var run = shop.Run("POST http://app/orders", ["--failovers=1", .. options]);
 
         Assert.Equal(health, run.Summary.App!.Health);
         Assert.Equal(isSaid, run.Text.Contains("Only the status", StringComparison.Ordinal));
         Assert.DoesNotContain("had no outage", run.Text, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    public void After_a_form_the_expected_text_is_looked_for_in_the_target_of_its_redirect()
+    {
+        using var shop = new Shop(new Pool(Stale.FailsForEver));
+        shop.App.Dialect = Dialect.Plain with
+        {
+            Written = _ => AppClientTests.Response(302, "", "Location", "/?saved=1"),
+            Refused = _ => AppClientTests.Response(302, "", "Location", "/?failed=1"),
+        };
+
+        var app = shop.Run("POST http://app/orders", "--failovers=1", "--app-expect=saved=1").Summary.App;
+
+        Assert.Equal(AppHealth.Down, app?.Health);
+    }
+
+    [Theory]
+    [InlineData(200, "https://app/ID")]
+    [InlineData(200, "{\"code\": \"ID\"}")]
+    [InlineData(302, "")]
+    public void A_random_id_that_happens_to_have_no_digit_is_no_failure(int status, string body)
+    {
+        using var shop = new Shop(new Pool(Stale.Replaced));
+        shop.App.Dialect = Dialect.Plain with
+        {
+            Written = number =>
+            {
+                var id = number is [_, _, '0' or '5'] ? "kqzvwm" : $"kq{number}zv";
+                var text = body.Replace("ID", id, StringComparison.Ordinal);
+                return AppClientTests.Response(status, text, "Location", "/orders/" + id);
+            },
+        };
+
+        var app = shop.Run("POST http://app/orders", "--failovers=1").Summary.App!;
+
+        Assert.Equal(AppOutcome.WithDatabase, Assert.Single(app.Recoveries).Outcome);
+        Assert.Equal((AppHealth.Steady, 0), (app.Health, app.FailingShare));
+    }
+
+    [Fact]
+    public void A_search_that_does_not_repeat_the_id_shows_a_loss_by_its_empty_list()
+    {
+        using var shop = new Shop(new Pool(Stale.Replaced));
+        shop.App.Dialect = Dialect.Plain with
+        {
+            Found = (_, _) => AppClientTests.Response(200, "{\"results\": [{\"paid\": true}]}"),
+            Missing = _ => AppClientTests.Response(200, "{\"results\": []}"),
+        };
+        shop.Elected = () => shop.App.Lose(12, ofOthers: 0);
+
+        var app = shop.Run(Orders, "--failovers=1").Summary.App;
+
+        Assert.Equal((12, true), (app?.Losses?.Lost, app?.IsLossExact));
     }
 
     [Fact]

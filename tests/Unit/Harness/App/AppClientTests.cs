@@ -88,7 +88,7 @@ public sealed class AppClientTests
     public void An_answer_that_repeats_a_secret_is_quoted_without_it(string rest, string echo, string secret)
     {
         // The quote may end anywhere in the secret.
-        foreach (var padding in new[] { 0, 150 })
+        foreach (var padding in new[] { 0, 190 })
         {
             var answer = Send("POST http://app/orders\n" + rest, _ =>
                 Response(500, new string('.', padding) + " " + echo, "Set-Cookie", "s=fresh-cookie; Path=/"));
@@ -102,7 +102,7 @@ public sealed class AppClientTests
     {
         var answer = Send("POST http://app/orders", _ => Response(500, "a\u001b[2J\r\n\u202e" + new string('é', 1 << 20)));
 
-        Assert.Equal($"answers 500: \"a [2J {new string('é', 154)} ...\"", answer.Words);
+        Assert.Equal($"answers 500: \"a [2J {new string('é', 194)} ...\"", answer.Words);
     }
 
     [Theory]

@@ -39,6 +39,12 @@ internal sealed record Dialect(
             "headers.X-Id", id => With(Response(200, $"<title>Saved order {id}</title>"), id),
             _ => Response(200, "<title>Database error</title> read only"),
             (_, text) => Response(200, $"<title>Order</title>{text}"), _ => Response(200, "<title>Order</title>none")),
+        ["search"] = new(
+            "body.$.id", id => Json($"'id': {id}"), _ => Json("'name': 'GeneralError', 'message': 'read only'"),
+            (_, text) => Json($"'total': 1, 'data': [{{'text': '{text}'}}]"), _ => Json("'total': 0, 'data': []")),
+        ["silent"] = new(
+            "headers.X-Id", id => With(Response(200, ""), id), _ => Response(200, "Warning: read only"),
+            (_, text) => Json($"'ref': '{text}'"), _ => Response(404, "Not Found")),
         ["text"] = new(
             "headers.X-Id", id => With(Response(200, "+OK"), id), _ => Response(200, "-ERR read only"),
             (_, text) => Response(200, text), _ => Response(200, "")),
