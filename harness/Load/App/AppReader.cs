@@ -18,7 +18,7 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
     /// <summary>The reads end after this time without a clear answer. Rate limits often last a minute.</summary>
     private const long PatienceNanos = 10_000_000_000, LimitedPatienceNanos = 70_000_000_000;
 
-    private RecordCheck? _check;
+    private AppRecordCheck? _check;
     private bool _hasGivenUp;
 
     /// <summary>
@@ -35,7 +35,7 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
         var real = writes.TakeLast(ControlReads).Select(write => write.Values).ToList();
         var invented = real.Select(values => values with
         {
-            Id = Guid.NewGuid(), Returned = RecordCheck.Invent(values.Returned, writes[0].Values.Returned),
+            Id = Guid.NewGuid(), Returned = AppRecordCheck.Invent(values.Returned, writes[0].Values.Returned),
         }).ToList();
 
         // A replica or a queue may need a moment to show a write.
@@ -84,13 +84,13 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
     /// <summary>Returns true if no other record can have the id of one of these writes.</summary>
     private bool HaveUniqueIds(List<AppWrite> writes) => script.ReturnedPath is null
         ? writes.DistinctBy(write => script.ReadBack!.Text(write.Values)).Count() == writes.Count
-        : writes.TrueForAll(write => RecordCheck.IsUnique(write.Values.Returned));
+        : writes.TrueForAll(write => AppRecordCheck.IsUnique(write.Values.Returned));
 
     private async Task<string?> ControlAsync(List<AppValues> real, List<AppValues> invented, CancellationToken cancel)
     {
         const string NotFound = "the read does not find a write that was just made: the application ";
         var written = await Task.WhenAll(real.Select(values => ReadPatientlyAsync(values, cancel)));
-        if (written.Where(read => !RecordCheck.MayBeRecord(read)).ToList() is [var failed, ..])
+        if (written.Where(read => !AppRecordCheck.MayBeRecord(read)).ToList() is [var failed, ..])
         {
             return NotFound + failed.Answer.Words;
         }
@@ -101,7 +101,7 @@ internal sealed class AppReader(AppScript script, AppClient client, RunClock clo
             return "the read of an id that was never written failed: the application " + unanswered.Answer.Words;
         }
 
-        var check = new RecordCheck(written, missing);
+        var check = new AppRecordCheck(written, missing);
         if (missing.Any(read => check.Judge(read) == RecordState.Found))
         {
             return "the read gets the same answer for a write and for an id that was never written, so it cannot show "

@@ -23,7 +23,7 @@ internal readonly record struct ControlRead(AppValues Values, AppAnswer Answer)
 /// Decides whether a read has found its record. It learns that before any fault, from reads of written records and of
 /// invented ones.
 /// </summary>
-internal sealed partial class RecordCheck
+internal sealed partial class AppRecordCheck
 {
     private readonly AnswerForm _found;
     private readonly AnswerForm? _missing;
@@ -33,7 +33,7 @@ internal sealed partial class RecordCheck
 
     private readonly bool _isEmptyAbsent;
 
-    public RecordCheck(IReadOnlyList<ControlRead> written, IReadOnlyList<ControlRead> invented)
+    public AppRecordCheck(IReadOnlyList<ControlRead> written, IReadOnlyList<ControlRead> invented)
     {
         _found = AnswerForm.CommonTo(written.Select(read => read.Answer.Form!));
         _echoes = invented.Max(read => read.Mentions);
