@@ -97,11 +97,12 @@ public sealed class ExternalStoreTests : IDisposable
             foreach (var option in subcommand.Options.Where(o => o.Name is not ("--strategy" or "--strategies")
                 && o.Name != "--image-tags" // It needs a single store; see ImageChoiceTests.
                 && o.Name != "--yes" // It only answers a question; see ConfirmationTests.
+                && !o.Name.StartsWith("--app-", StringComparison.Ordinal) // AppPlan reads these; see Harness/App.
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--data-set" or "--compose" or "--containers")
                 && (subcommand.Name, o.Name) is not ("rerun" or "shrink", "--service" or "--relay-image")
                 && (subcommand.Name, o.Name)
                     is not ("rerun", "--upgrade-to" or "--upgrade-from" or "--until-interrupted")
-                && !(subcommand.Name == "rerun" && o.Name.StartsWith("--app", StringComparison.Ordinal))))
+                && (subcommand.Name, o.Name) is not ("rerun", "--app")))
             {
                 var (value, beside) = SampleOf(option);
                 var line = $"{subcommand.Name} {Commands[subcommand.Name]}";
