@@ -312,7 +312,7 @@ internal static class Flags
     public static readonly Flag<IReadOnlyList<string>> Fault = Add(OfFaults, "--fault",
         Forms.Text("KIND:TARGET@AT [on EVENT] [for TIME] [every TIME] [in PHASE]").Many(),
         $"Injects a fault, such as \"pause:primary@10s for 5s\". KIND is {FaultKinds.AllNames} (some for the built-in "
-        + "stores only) or an action from the store description. TARGET is a node number, any, all, primary, replica, a site, or same "
+        + "stores only), delete with --service, or an action from the store description. TARGET is a node number, any, all, primary, replica, a site, or same "
         + "(the node that triggered the event). EVENT is " + EventKinds.Forms + "; repeatable.", []);
 
     public static readonly Flag<int> Failovers = Add(OfFaults, "--failovers", Forms.Number(0, 1_000),

@@ -128,6 +128,7 @@ internal static class DocsCommand
             Each cell names the kinds of cluster in which the fault works on Linux. An attached cluster needs
             [its containers](../guides/failover.md#kill-the-primary-in-your-containers) or [your own commands](../guides/failover.md#inject-faults-with-your-own-commands). Faults on the
             links of an external store in Docker need `{reach}` or `{peers}` in its [description](description.md).
+            Your own Pods also have the fault [`delete`](../guides/pods.md#choose-the-fault).
 
             """;
         yield return Row(["fault", .. KnownSystems.All.Select(system => system.Facts.Title), "external stores"]);

@@ -11,7 +11,7 @@ internal static class ClusterCommand
     private const int Nodes = 5;
     private const int Records = 10_000;
     private const int ValueBytes = 1024;
-    private const int FloorClients = 256;
+    private const int CeilingClients = 256;
     private const int DataElements = 3;
     private const int ElementBytes = (ValueBytes + DataElements - 1) / DataElements;
     private static readonly string[] Strategies = ["raft", "ecc"];
@@ -35,13 +35,13 @@ internal static class ClusterCommand
             Print(output, table);
         }
 
-        var both = await FloorAndEccAsync(cancel);
+        var both = await CeilingAndEccAsync(cancel);
         output.WriteLine(
-            $"Floor (a third of one node's rate for {ElementBytes} B) and ECC, {FloorClients} clients: {both}.");
+            $"Ceiling (a third of one node's rate for {ElementBytes} B) and ECC, {CeilingClients} clients: {both}.");
     }
 
-    // The floor is what the transport allows ECC's gets; docs/design/ecc.md says why.
-    private static async Task<InTurns> FloorAndEccAsync(CancellationToken cancel)
+    // The ceiling is what the transport allows ECC's gets; docs/design/ecc.md says why.
+    private static async Task<InTurns> CeilingAndEccAsync(CancellationToken cancel)
     {
         var keys = ClosedLoopKeys.Make(Records);
         var one = await BenchmarkCluster.StartAsync("raft", 1, Records, BenchmarkData.Bytes(ElementBytes), cancel);
@@ -51,7 +51,7 @@ internal static class ClusterCommand
         return await InTurns.MeasureAsync(() => GetsAsync(one, DataElements), () => GetsAsync(ecc, 1));
 
         async Task<double> GetsAsync(BenchmarkCluster cluster, int countAsOne) =>
-            (await ClosedLoop.RunAsync(cluster.Client, FloorClients, Warmup, Measured, keys.PrepareGet)
+            (await ClosedLoop.RunAsync(cluster.Client, CeilingClients, Warmup, Measured, keys.PrepareGet)
                 .WaitAsync(cancel)).PerSecond / countAsOne;
     }
 
