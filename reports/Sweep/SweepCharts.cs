@@ -49,10 +49,26 @@ internal static class SweepCharts
         // All panels share one legend at the top right.
         LegendEntry[] legend = [.. panels.SelectMany(panel => panel.Legend).Distinct()];
         return new Chart(name, $"{title}: {SweepText.Title(model)}",
-            SweepText.Conditions(model) + (model.Points.Max(point => point.Counted.Count()) is > 1 and int runs
-                ? $" · mean and range of {runs} runs" : " · one run each"),
+            $"{SweepText.Conditions(model)} · {Runs(model, metrics)}",
             [.. panels.Select((p, i) => p with { Legend = i == Math.Min(columns, panels.Length) - 1 ? legend : [] })],
             columns);
+    }
+
+    /// <summary>Says how many runs a mark stands for. Each kind of round has its own number.</summary>
+    private static string Runs(SweepModel model, IEnumerable<SweepMetric> metrics)
+    {
+        int[] counts =
+        [
+            .. metrics.SelectMany(metric => model.Points.Select(point => point.Values(metric).Length))
+                .Where(count => count > 0).DefaultIfEmpty(1),
+        ];
+        if (counts.Max() == 1)
+        {
+            return "one run each";
+        }
+
+        string fewest = counts.Min() == counts.Max() ? "" : $"{counts.Min()} to ";
+        return $"mean and range of {fewest}{counts.Max()} runs";
     }
 
     /// <summary>Builds a row of panels for one metric, with one panel for each value of the second axis.</summary>

@@ -39,6 +39,20 @@ public sealed class WorkloadFigureTests
     }
 
     [Fact]
+    public void A_chart_counts_only_the_runs_that_have_its_metrics()
+    {
+        SweepModel model = Model(3, (cell, side, round) =>
+        {
+            RunData run = Killed(side, hitsPrimary: false);
+            return cell + round > 0 ? run : run with { Summary = run.Summary with { Operations = [] } };
+        });
+
+        Chart chart = SweepCharts.All(model).Single(each => each.Name == "sweep-cost");
+
+        Assert.EndsWith("range of 2 to 3 runs", chart.Subtitle, StringComparison.Ordinal);
+    }
+
+    [Fact]
     public void The_sides_differ_in_shape_and_not_only_in_colour()
     {
         SweepModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: false));
