@@ -6,7 +6,6 @@ using Testbed.Clients;
 using Testbed.Clients.Connections;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -39,22 +38,17 @@ internal sealed class FreshWriter(
     private readonly TimeSpan _timeout =
         ConnectionPolicy.RepeatedLoginTimeout + ConnectionPolicy.LoginTravel(options.RoundTrip);
 
-    private readonly ConcurrentQueue<Failure> _failures = new();
+    private readonly ConcurrentQueue<FreshWrite> _measured = new();
     private int _attempted;
     private long _acknowledged;
     private long _requests;
     private long _connections;
 
     /// <summary>Read this only after the writer has ended.</summary>
-    public FreshWriteMetrics Metrics => new(_attempted, _acknowledged, _requests, _connections)
-    {
-        Outages = FindOutages() is [_, ..] outages ? outages : null,
-    };
+    public FreshWriteMetrics Metrics => new(_attempted, _acknowledged, _requests, _connections);
 
-    /// <summary>A note with the most frequent error, if there was an outage.</summary>
-    public IEnumerable<string> Notes => FindOutages().Count == 0 ? []
-        : _failures.CountBy(each => each.Reason).OrderByDescending(each => each.Value).Take(1)
-            .Select(each => $"{Units.Count(each.Value, "error")} over new connections: {each.Key}");
+    /// <inheritdoc cref="Metrics"/>
+    public FreshLog Log => new([.. _measured.OrderBy(write => write.SentNanos)], options.Nodes.Count);
 
     /// <summary>Returns true if the workload's own inserts stay far below <see cref="FirstKey"/>.</summary>
     public static bool HasKeysBeside(long records) => records < FirstKey / 2;
@@ -102,11 +96,8 @@ internal sealed class FreshWriter(
         Interlocked.Add(ref _acknowledged, type == HistoryEventType.Ok ? 1 : 0);
         if (isMeasured)
         {
-            if (type != HistoryEventType.Ok)
-            {
-                _failures.Enqueue(new Failure(number, write.TimeNanos, request.Reason ?? "no reason was given"));
-            }
-
+            var error = type == HistoryEventType.Ok ? null : request.Reason ?? "no reason was given";
+            _measured.Enqueue(new FreshWrite(write.TimeNanos, clock.NowNanos - write.TimeNanos, error));
             Interlocked.Add(ref _requests, request.Sends);
             Interlocked.Add(ref _connections, client.Counters().GetValueOrDefault(ClientCounterNames.Connections));
         }
@@ -116,20 +107,6 @@ internal sealed class FreshWriter(
         {
             await Task.WhenAny(external.SettleAsync(), load);
         }
-    }
-
-    private List<FreshOutage> FindOutages()
-    {
-        // Consecutive numbers have the same distance from their positions. The writes take turns among the addresses,
-        // and those of replicas always fail, so an outage must include each address twice.
-        var outages =
-            from each in _failures.OrderBy(failure => failure.Number).Index()
-            group each.Item by each.Item.Number - each.Index into row
-            let outage = new FreshOutage(
-                row.First().StartNanos, row.Last().StartNanos, row.Count(), row.Last().Number + 1 < _attempted)
-            where outage.Failed >= 2 * options.Nodes.Count && outage.LengthNs >= Outage.CalmNanos
-            select outage;
-        return [.. outages];
     }
 
     private HistoryEvent InvocationOf(int number)
@@ -159,8 +136,6 @@ internal sealed class FreshWriter(
         RecordValue.Fill(value, write.Value, RecordValue.HashKey(key));
         return new Request { Kind = RequestKind.Put, Key = key, Value = value, TimeoutMicros = micros };
     }
-
-    private sealed record Failure(int Number, long StartNanos, string Reason);
 
     private sealed class Request : KvOperation
     {

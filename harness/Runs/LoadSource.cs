@@ -133,8 +133,8 @@ internal class LoadSource : IAsyncDisposable
     public virtual RunFindings Report(RunFindings found) =>
         found.With(CauseKind.ClientFailed, Client.Fault) with
         {
-            ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings, .. Fresh?.Notes ?? []],
-            FreshWrites = Fresh?.Metrics,
+            ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings],
+            FreshWrites = Fresh?.Metrics, FreshLog = Fresh?.Log,
         };
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();

@@ -91,6 +91,8 @@ internal sealed record RunFindings
 
     public FreshWriteMetrics? FreshWrites { get; init; }
 
+    public FreshLog? FreshLog { get; init; }
+
     public IReadOnlyDictionary<string, long> ClientCounters { get; init; } = new Dictionary<string, long>();
 
     /// <summary>The bytes that the clients sent during the measurement, or null if it did not finish.</summary>

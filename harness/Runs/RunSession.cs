@@ -37,6 +37,7 @@ internal sealed class RunSession(
         await using var app = run.App is null ? null : new AppWatch(run, run.App, clock, view);
         var found = await DriveAsync(recording, outages, app, interruption);
         var metrics = recording.Finish();
+        found = WithFreshOutages(found, metrics);
         found = app?.AddTo(found, metrics.Outages, metrics.ProxyPauses) ?? found;
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
@@ -67,6 +68,21 @@ internal sealed class RunSession(
             OffersNativeNodes = run.Context.OffersNativeNodes,
         };
         return summary.Build(directory, Reactions.Add(run.Store, found, _crashes.All), run.Thresholds, _disk);
+    }
+
+    private static RunFindings WithFreshOutages(RunFindings found, RunMetrics metrics)
+    {
+        if (found.FreshLog?.Outages(metrics.Pauses) is not [_, ..] outages)
+        {
+            return found;
+        }
+
+        var (error, count) = found.FreshLog.UsualError;
+        return found with
+        {
+            FreshWrites = found.FreshWrites! with { Outages = outages },
+            Notes = [.. found.Notes, $"{Units.Count(count, "error")} over new connections: {error}"],
+        };
     }
 
     /// <summary>Starts the cluster, runs all phases and tears the cluster down.</summary>

@@ -8,6 +8,8 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class PhaseValues
 {
+    private const string Hidden = "a pause of the harness or its relay hid a part of an outage";
+
     public static MetricValue Latency(
         Summary run, string phase, string thing, Func<string, bool> isAbout, LatencyPoint point)
     {
@@ -49,11 +51,22 @@ internal static class PhaseValues
 
     public static MetricValue Down(
         Summary run, string phase, string? thing, Func<string, bool> isAbout,
-        Func<DowntimeMetrics, long> nanos) =>
-        Offered(run, phase, isAbout).Count == 0 ? MetricValue.Without(thing ?? "operation")
-            : run.Downtime?.FirstOrDefault(d => d.Phase == phase) is { } down
-                ? new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s")
-                : MetricValue.Without("downtime measurement (the run is from an earlier release)");
+        Func<DowntimeMetrics, long> nanos)
+    {
+        if (Offered(run, phase, isAbout).Count == 0)
+        {
+            return MetricValue.Without(thing ?? "operation");
+        }
+
+        if (run.Downtime?.FirstOrDefault(d => d.Phase == phase) is not { } down)
+        {
+            return MetricValue.Without("downtime measurement (the run is from an earlier release)");
+        }
+
+        var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
+        long hidden = nanos(down) == 0 ? 0 : run.Outages?.Sum(outage => outage.HiddenNs) ?? 0;
+        return LowerBound(value, nanos(down) + hidden, Hidden);
+    }
 
     public static MetricValue WorstOutage(Summary run)
     {
@@ -67,10 +80,20 @@ internal static class PhaseValues
         long refused = refusals.Select(outage => outage.LengthNs).DefaultIfEmpty().Max();
         bool haveEnded = outages.All(outage => outage.HasEnded) && refusals.TrueForAll(outage => outage.HasEnded);
         string words = refused > longest ? "the longest outage of new connections" : "the longest outage";
-        return new MetricValue(Math.Max(longest, refused), words)
+        var value = new MetricValue(Math.Max(longest, refused), words);
+        if (!haveEnded)
         {
-            AtLeast = haveEnded ? null : "an outage lasted until the end of the run",
-        };
+            return LowerBound(value, double.PositiveInfinity, "an outage lasted until the end of the run");
+        }
+
+        IEnumerable<long> possible =
+        [
+            .. outages.Select(outage => outage.LengthNs + outage.HiddenNs),
+            .. refusals.Select(outage => outage.LengthNs + outage.HiddenNs),
+            .. (run.Failovers?.Completed ?? []).Select(
+                failover => (failover.WritesDownNs ?? 0) + failover.Outages.Sum(i => outages[i].HiddenNs)),
+        ];
+        return LowerBound(value, possible.DefaultIfEmpty().Max(), Hidden);
     }
 
     public static MetricValue Recovery(Summary run)
@@ -107,16 +130,17 @@ internal static class PhaseValues
     public static double? NotOkShare(Findings run) =>
         run.Attempted > 0 ? 1 - ((double)run.Good / run.Attempted) : null;
 
+    /// <summary>Marks a value that may be as high as <paramref name="most"/>. It meets no limit below that.</summary>
+    private static MetricValue LowerBound(MetricValue value, double most, string why) =>
+        value.Value is double least && least < most ? value with { AtLeast = why, Range = (least, most) } : value;
+
     private static MetricValue Recovered(IReadOnlyList<RecoveryMetrics> all, long longest, string words)
     {
         long least = all.Max(each => each.AtLeastNs ?? each.TookNs ?? 0);
         if (all.Any(each => each.MayBeLonger))
         {
-            return new MetricValue(least, words)
-            {
-                AtLeast = "an overload may have ended earlier",
-                Range = (least, double.PositiveInfinity),
-            };
+            var value = new MetricValue(least, words);
+            return LowerBound(value, double.PositiveInfinity, "an overload may have ended earlier");
         }
 
         return new MetricValue(longest, words) { Range = least < longest ? (least, longest) : null };

@@ -51,7 +51,7 @@ internal static class FailoverBlocks
         }
 
         Outage[] pieces = [.. failover.Outages.Select(i => findings.Outages[i])];
-        if (!pieces.All(piece => piece.HasEnded))
+        if (pieces.Any(piece => piece.IsLowerBound))
         {
             return "at least " + length;
         }

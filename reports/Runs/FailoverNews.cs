@@ -34,9 +34,7 @@ internal static class FailoverNews
         Outage[] outages = [.. completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
-        bool mayBeHidden = findings.Run.Manifest.HasRelay
-            && findings.Run.Summary.Causes.Any(cause => cause is { Kind: CauseKind.PartlyJudged, Fault: not null });
-        string bound = outages.All(outage => outage.HasEnded) && !(mayBeHidden && outages.Length > 0) ? "" : "at least ";
+        string bound = outages.Any(outage => outage.IsLowerBound) ? "at least " : "";
         string worst = bound + Units.Nanos(series.WorstWritesDownNs);
         string lengths = completed.Count == 1 ? worst
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";

@@ -13,7 +13,7 @@ internal static class FreshNews
             yield break;
         }
 
-        string length = (longest.HasEnded ? "about " : "at least ") + Units.Nanos(longest.LengthNs);
+        string length = (longest.IsLowerBound ? "at least " : "about ") + Units.Nanos(longest.LengthNs);
         string text = outages.Count == 1 ? $"for {length}" : $"{Units.Count(outages.Count)} times, at worst for {length}";
         yield return new News(NewsRank.Outage, "New connections failed " + text);
     }

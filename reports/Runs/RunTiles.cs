@@ -37,7 +37,7 @@ internal static class RunTiles
         {
             Outage[] outages = [.. series.Completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
             string name = outages.All(outage => outage.IsStall) ? "writes waited" : "writes down";
-            string bound = outages.All(outage => outage.HasEnded) ? "" : "at least ";
+            string bound = outages.Any(outage => outage.IsLowerBound) ? "at least " : "";
             string context = series.Completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
             yield return new KeyTile(name, Units.Nanos(series.MedianWritesDownNs), context);
         }

@@ -105,7 +105,11 @@ public static class OutageText
     internal static string Length(Outage outage)
     {
         string length = Units.Nanos(outage.LengthNs);
-        if (IsUncertain(outage))
+        if (outage.HiddenNs > 0)
+        {
+            length = $"at least {length} (the harness could not observe another {Units.Nanos(outage.HiddenNs)})";
+        }
+        else if (IsUncertain(outage))
         {
             length = $"about {length} ({Bounds(outage)})";
         }
@@ -114,8 +118,11 @@ public static class OutageText
             + (outage.HasEnded ? "" : ", until the end of the run");
     }
 
-    internal static bool IsUncertain(Outage outage) => (outage.MaxLengthNs ?? outage.LengthNs) - MinLength(outage)
-        > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
+    internal static bool IsUncertain(Outage outage)
+    {
+        long doubt = (outage.MaxLengthNs ?? outage.LengthNs) - MinLength(outage);
+        return outage.HiddenNs == 0 && doubt > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
+    }
 
     internal static string Causes(Outage outage, IReadOnlyList<FaultRow> faults) => string.Join(
         ", ", faults.Where(f => outage.FaultIds.Contains(f.Id)).Select(f => $"{f.Kind} {f.Node}".TrimEnd()).Distinct());

@@ -66,12 +66,14 @@ internal sealed class OutageFinder(
         var lastStart = group.Where(part => part.IsEvident).Max(part => part.Period.From);
         var isPartial = !IsTotal(longest) || group.Exists(part => part.HasTimedOut && part.Period.Until <= lastStart);
         var proven = new Period(group.Min(part => part.Proven.From), group.Max(part => part.Proven.Until));
+        var untrimmed = new Period(group.Min(part => part.Untrimmed.From), group.Max(part => part.Untrimmed.Until));
         var outage = new Outage(whole.From, whole.Until, LengthOf(reads), LengthOf(writes))
         {
             WriteTotalNs = ofOneKind.Where(chain => chain[0].Log == writes).Sum(chain => Hull(chain).Length),
             WasUnderWay = !HasAnswerBefore(whole.From),
             HasEnded = whole.Until < within.Until,
             IsPartial = isPartial,
+            HiddenNs = untrimmed.Length - whole.Length,
             UnobservedNs = longest.MaxBy(part => part.Period.Until)!.UnobservedNanos,
             MinLengthNs = Math.Clamp(proven.Length, 0, whole.Length),
             Failed = failed,
@@ -163,6 +165,7 @@ internal sealed class OutageFinder(
             {
                 IsEvident = silence.IsEvident,
                 Possible = silence.Possible,
+                Untrimmed = silence.IsEvident ? silence.Untrimmed : period,
                 UnobservedNanos = silence.UnobservedNanos,
                 HasTimedOut = isClosedLoop && silence.HasTimedOut,
             }));
@@ -226,6 +229,9 @@ internal sealed class OutageFinder(
         public bool IsEvident { get; init; } = true;
 
         public Period? Possible { get; init; }
+
+        /// <inheritdoc cref="Silence.Untrimmed"/>
+        public Period Untrimmed { get; init; } = Period;
 
         public long UnobservedNanos { get; init; }
 

@@ -9,6 +9,9 @@ internal sealed record Silence(Period Period, bool IsEvident, long UnobservedNan
 {
     /// <summary>True if its requests timed out, and none was still waiting when the store answered again.</summary>
     public bool HasTimedOut { get; init; }
+
+    /// <summary>The period with the pauses at its ends, in which the store may have been up or down.</summary>
+    public required Period Untrimmed { get; init; }
 }
 
 /// <summary>
@@ -80,7 +83,8 @@ internal static class Silences
             .Where(trouble => trouble.LastEndNanos > gap.From && trouble.FirstSentNanos < gap.Until)
             .Where(trouble => trouble.Failed == 0 || trouble.UnservedNanos >= gap.From - travel).ToList();
         var firstSent = troubles.Select(trouble => trouble.FirstSentNanos).Append(nextSent).Min();
-        var period = Trim(new Period(firstSent, gap.Until).Within(gap), pauses);
+        var untrimmed = new Period(firstSent, gap.Until).Within(gap);
+        var period = Trim(untrimmed, pauses);
         if (period.Length < ShortestNanos || period.Length - period.CoveredBy(pauses) < ShortestNanos)
         {
             return null;
@@ -108,6 +112,7 @@ internal static class Silences
             period, isEvident, Math.Max(0, Math.Min(nextSent, period.Until) - Math.Max(lastProof, period.From)),
             new Period(period.From + travel, lastProof - travel), new Period(gap.From - travel, gap.Until))
         {
+            Untrimmed = untrimmed,
             HasTimedOut = !hasWaited
                 && troubles.Exists(each => each.Failed > 0 && each.LastEndNanos - each.LastFailedNanos >= longWait),
         };

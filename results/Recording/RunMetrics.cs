@@ -32,7 +32,7 @@ public sealed record RunMetrics
     public long LastMeasuredEndNs { get; init; }
 
     /// <inheritdoc cref="DowntimeMeter.Pauses"/>
-    internal List<Period> Pauses { get; init; } = [];
+    public List<Period> Pauses { get; init; } = [];
 
     /// <summary>The pauses that are too long to be noise.</summary>
     internal List<Period> LongPauses => Pauses.FindAll(pause => pause.Length >= NotablePauseNanos);

@@ -24,6 +24,14 @@ public sealed record FreshWriteMetrics(long Attempted, long Acknowledged, long R
 /// <param name="HasEnded">False if no later write succeeded.</param>
 public sealed record FreshOutage(long StartNs, long EndNs, long Failed, bool HasEnded)
 {
+    /// <inheritdoc cref="Outage.HiddenNs"/>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long HiddenNs { get; init; }
+
+    /// <inheritdoc cref="Outage.IsLowerBound"/>
+    [JsonIgnore]
+    public bool IsLowerBound => !HasEnded || HiddenNs > 0;
+
     [JsonIgnore]
     public long LengthNs => EndNs - StartNs;
 }

@@ -42,6 +42,16 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     /// <summary>The time at its end in which no request was sent. It may have ended that much earlier.</summary>
     public long UnobservedNs { get; init; }
 
+    /// <summary>
+    /// The time just before and after it in which the harness or its relay paused. It may have been that much longer.
+    /// </summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public long HiddenNs { get; init; }
+
+    /// <summary>True if the run did not see all of it.</summary>
+    [JsonIgnore]
+    public bool IsLowerBound => !HasEnded || HiddenNs > 0;
+
     /// <summary>The number of operations that failed, have an unknown outcome or were shed.</summary>
     public long Failed { get; init; }
 

@@ -29,7 +29,7 @@ public sealed class FreshWriterTests
         var second = new MemoryClient { Script = _ => answer };
         var turn = 0;
 
-        var metrics = Run(() => turn++ % 2 == 0 ? _primary : second);
+        var metrics = Run(() => turn++ % 2 == 0 ? _primary : second).Metrics;
 
         var check = HistoryCheck.Run(_sink.Entries);
         Assert.InRange(second.Submitted.Count, 20, 30);
@@ -48,12 +48,27 @@ public sealed class FreshWriterTests
     {
         var refusing = new MemoryClient { Script = _ => answer };
 
-        var metrics = Run(() => _time.Nanos / 1e9 is var now && now >= from && now < until ? refusing : _primary);
+        var writer = Run(() => _time.Nanos / 1e9 is var now && now >= from && now < until ? refusing : _primary);
 
-        var outage = Assert.Single(metrics.Outages!);
+        var outage = Assert.Single(writer.Log.Outages([]));
         Assert.InRange(outage.LengthNs / 1e9, until - from - 0.6, until - from);
         Assert.Equal(refusing.Submitted.Count, outage.Failed);
         Assert.Equal(until < 10, outage.HasEnded);
+    }
+
+    [Theory]
+    [InlineData(2, 0)]
+    [InlineData(5, 3)]
+    public void Writes_that_fail_while_the_relay_stalls_are_no_outage(long stallsFrom, int seen)
+    {
+        const long Second = 1_000_000_000;
+        var refusing = new MemoryClient { Script = _ => Outcome.Unknown };
+        var writer = Run(() => _time.Nanos is >= 2 * Second and < 8 * Second ? refusing : _primary);
+
+        var outages = writer.Log.Outages([new Period(stallsFrom * Second, 9 * Second)]);
+
+        Assert.InRange(outages.Sum(outage => outage.LengthNs) / 1e9, seen - 0.6, seen);
+        Assert.All(outages, outage => Assert.True(outage.IsLowerBound));
     }
 
     [Fact]
@@ -62,12 +77,12 @@ public sealed class FreshWriterTests
         var replica = new MemoryClient { Script = _ => Outcome.Failed };
         var turn = 0;
 
-        Assert.Null(Run(() => turn++ % 9 == 0 ? _primary : replica, addresses: 9).Outages);
+        Assert.Empty(Run(() => turn++ % 9 == 0 ? _primary : replica, addresses: 9).Log.Outages([]));
     }
 
     [Fact]
     public void Writes_that_the_server_holds_beyond_their_timeout_do_not_fill_it() =>
-        Assert.Equal(MaxConnections, Run(() => new Holding()).Attempted);
+        Assert.Equal(MaxConnections, Run(() => new Holding()).Metrics.Attempted);
 
     [Theory]
     [InlineData("10.0.0.1:1", 1, null, "10.0.0.1:1")]
@@ -99,7 +114,7 @@ public sealed class FreshWriterTests
     }
 
     /// <summary>Writes for ten seconds, and then makes the final read at the primary.</summary>
-    private FreshWriteMetrics Run(Func<IKvClient> connect, int addresses = 1) => _time.Run(async () =>
+    private FreshWriter Run(Func<IKvClient> connect, int addresses = 1) => _time.Run(async () =>
     {
         var clock = new RunClock(_time);
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, []).Spec!;
@@ -111,7 +126,7 @@ public sealed class FreshWriterTests
         var writer = new FreshWriter(spec, options, MaxConnections, _ => connect(), e => _sink.Take([e], []), clock);
         await writer.RunAsync(clock.DelayUntilAsync(10_000_000_000, CancellationToken.None), 0, load.Engine.Written);
         await load.ReadAllAsync(null, CancellationToken.None);
-        return writer.Metrics;
+        return writer;
     });
 
     private sealed class Holding() : ExternalClient(new ExternalClientOptions { Nodes = [], Seed = 1 })

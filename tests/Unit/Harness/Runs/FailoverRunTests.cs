@@ -256,6 +256,27 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Equal(exitCode, Run("--failovers=2", "--limit=" + limit).Summary.ExitCode);
 
     [Theory]
+    [InlineData("outage < 1s", 7, true, false)]
+    [InlineData("outage < 5s", 7, true, null)]
+    [InlineData("outage < 10s", 7, true, true)]
+    [InlineData("downtime < 5s", 7, true, null)]
+    [InlineData("outage < 10s", 0, false, null)]
+    [InlineData("outage < 1s", 0, false, false)]
+    public void A_lower_bound_meets_no_limit_that_it_may_exceed(string limit, int hidden, bool hasEnded, bool? isMet)
+    {
+        var run = Run("--failovers=1");
+        var outage = run.Summary.Outages![0] with { HiddenNs = hidden * Second, HasEnded = hasEnded };
+        var summary = run.Summary with { Outages = [outage] };
+        var words = limit.Split(' ');
+        var threshold = Threshold.Of(words[0], "<", long.Parse(words[2][..^1], provider: null) * Second, words[2]);
+
+        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Lead;
+
+        Assert.Equal(isMet, threshold.Hold(summary).Finding.IsMet);
+        Assert.Contains("writes were down for at least", lead, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(0.4)]
     [InlineData(3)]
     public void An_outage_in_two_pieces_has_their_sum_in_the_first_line_the_table_and_the_threshold(double between)

@@ -135,6 +135,21 @@ public sealed class OutageTests
     }
 
     [Fact]
+    public void An_outage_whose_start_or_end_a_pause_hides_is_a_lower_bound_that_covers_the_truth() =>
+        Gen.Select(Gen.Int[1000, 4000], Gen.Int[1200, 6000], Gen.Bool).Sample((seen, hidden, isAtEnd) =>
+        {
+            var run = new OutageTests();
+            var until = 3000 + seen + hidden;
+            run.Send(at => at >= 3000 && at < until ? Refused : Prompt);
+            var from = isAtEnd ? until - hidden : 2000;
+            run._meter.AddProxyPause(new Period(from * Ms, (from + hidden) * Ms));
+
+            var outage = Assert.Single(run.Outages);
+            Assert.True(outage.IsLowerBound);
+            Assert.InRange((outage.LengthNs + outage.HiddenNs) / Ms, seen + hidden - 5, seen + hidden + 6);
+        });
+
+    [Fact]
     public void A_generator_that_stops_causes_no_outage()
     {
         for (var due = 0; due < End; due += 5)

@@ -1,0 +1,66 @@
+using Testbed.Operations;
+
+namespace Testbed.Results;
+
+/// <summary>One write over a new connection.</summary>
+/// <param name="Error">The reason why it failed, or null if it was acknowledged.</param>
+public sealed record FreshWrite(long SentNanos, long TookNanos, string? Error);
+
+/// <summary>The measured writes over new connections, in the order of sending.</summary>
+/// <param name="Addresses">The number of addresses among which the writes take turns.</param>
+public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
+{
+    /// <summary>The most frequent error, with its count.</summary>
+    public KeyValuePair<string, int> UsualError =>
+        Failures().CountBy(write => write.Error!).MaxBy(each => each.Value);
+
+    /// <summary>Finds the outages by the rules for the load's.</summary>
+    /// <param name="pauses">The periods in which the harness could not see the store, disjoint and in order.</param>
+    public List<FreshOutage> Outages(List<Period> pauses)
+    {
+        var failures = Failures();
+        if (failures.Count == 0)
+        {
+            return [];
+        }
+
+        var log = new ServiceLog();
+        foreach (var write in failures)
+        {
+            log.Add(Outcome.Unknown, write.SentNanos, write.TookNanos, isUsual: false);
+        }
+
+        // A slow login is no outage, so every success counts as usual.
+        var until = Writes[^1].SentNanos;
+        foreach (var write in Writes.Where(write => write.Error is null))
+        {
+            log.Add(Outcome.Ok, write.SentNanos, write.TookNanos, isUsual: true);
+            until = Math.Max(until, write.SentNanos + write.TookNanos);
+        }
+
+        // The finder ignores events at the very ends of its period.
+        var within = new Period(Writes[0].SentNanos - 1, until + 1);
+        var outages =
+            from found in new OutageFinder(new ServiceLog(), log, pauses, within, isClosedLoop: false).Find()
+            let outage = found.Outage
+            let end = outage.EndNs - outage.UnobservedNs
+            where end - outage.StartNs >= Outage.CalmNanos
+            select new FreshOutage(outage.StartNs, end, outage.Failed, outage.HasEnded) { HiddenNs = outage.HiddenNs };
+        return [.. outages];
+    }
+
+    /// <summary>
+    /// Returns the failures that say something about the store. The addresses of replicas always fail, so only a streak
+    /// counts that includes each address twice.
+    /// </summary>
+    private List<FreshWrite> Failures()
+    {
+        // The members of a streak all have the same number of successes before them.
+        var streaks =
+            from each in Writes.Index().Where(each => each.Item.Error is not null).Index()
+            group each.Item.Item by each.Item.Index - each.Index into streak
+            where streak.Count() >= 2 * Addresses
+            select streak;
+        return [.. streaks.SelectMany(streak => streak)];
+    }
+}
