@@ -50,8 +50,8 @@ public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
     }
 
     /// <summary>
-    /// Returns the failures that say something about the store. The addresses of replicas always fail, so only a streak
-    /// counts that includes each address twice.
+    /// Returns the failures that say something about the store. Replicas always fail, also behind a balancer, so a
+    /// streak counts only if it includes each address twice and lasts for a while.
     /// </summary>
     private List<FreshWrite> Failures()
     {
@@ -60,6 +60,7 @@ public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
             from each in Writes.Index().Where(each => each.Item.Error is not null).Index()
             group each.Item.Item by each.Item.Index - each.Index into streak
             where streak.Count() >= 2 * Addresses
+            where streak.Last().SentNanos - streak.First().SentNanos >= Outage.CalmNanos
             select streak;
         return [.. streaks.SelectMany(streak => streak)];
     }

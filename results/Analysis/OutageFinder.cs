@@ -71,7 +71,7 @@ internal sealed class OutageFinder(
         {
             WriteTotalNs = ofOneKind.Where(chain => chain[0].Log == writes).Sum(chain => Hull(chain).Length),
             WasUnderWay = !HasAnswerBefore(whole.From),
-            HasEnded = whole.Until < within.Until,
+            HasEnded = untrimmed.Until < within.Until,
             IsPartial = isPartial,
             HiddenNs = untrimmed.Length - whole.Length,
             UnobservedNs = longest.MaxBy(part => part.Period.Until)!.UnobservedNanos,

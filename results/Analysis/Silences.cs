@@ -112,7 +112,7 @@ internal static class Silences
             period, isEvident, Math.Max(0, Math.Min(nextSent, period.Until) - Math.Max(lastProof, period.From)),
             new Period(period.From + travel, lastProof - travel), new Period(gap.From - travel, gap.Until))
         {
-            Untrimmed = untrimmed,
+            Untrimmed = untrimmed with { From = EarliestStart(untrimmed, period, pauses, gap) },
             HasTimedOut = !hasWaited
                 && troubles.Exists(each => each.Failed > 0 && each.LastEndNanos - each.LastFailedNanos >= longWait),
         };
@@ -139,6 +139,13 @@ internal static class Silences
         }
 
         return trimmed;
+    }
+
+    /// <summary>A paused harness sends nothing, so the store may have been down since that pause began.</summary>
+    private static long EarliestStart(Period untrimmed, Period trimmed, List<Period> pauses, Period gap)
+    {
+        var starts = untrimmed.Among(pauses).Where(pause => pause.Until <= trimmed.From).Select(pause => pause.From);
+        return Math.Max(gap.From, starts.Append(untrimmed.From).Min());
     }
 
     /// <summary>

@@ -71,13 +71,15 @@ public sealed class FreshWriterTests
         Assert.All(outages, outage => Assert.True(outage.IsLowerBound));
     }
 
-    [Fact]
-    public void The_addresses_of_replicas_make_no_outage()
+    [Theory]
+    [InlineData(9, 9)]
+    [InlineData(3, 1)]
+    public void Replicas_among_the_addresses_or_behind_a_balancer_make_no_outage(int servers, int addresses)
     {
         var replica = new MemoryClient { Script = _ => Outcome.Failed };
         var turn = 0;
 
-        Assert.Empty(Run(() => turn++ % 9 == 0 ? _primary : replica, addresses: 9).Log.Outages([]));
+        Assert.Empty(Run(() => turn++ % servers == 0 ? _primary : replica, addresses).Log.Outages([]));
     }
 
     [Fact]

@@ -146,8 +146,29 @@ public sealed class OutageTests
 
             var outage = Assert.Single(run.Outages);
             Assert.True(outage.IsLowerBound);
-            Assert.InRange((outage.LengthNs + outage.HiddenNs) / Ms, seen + hidden - 5, seen + hidden + 6);
+
+            // Each end is known only to the 5 ms between two requests.
+            Assert.InRange((outage.LengthNs + outage.HiddenNs) / Ms, seen + hidden - 5, seen + hidden + 10);
         });
+
+    [Fact]
+    public void An_outage_may_have_begun_with_a_pause_in_which_the_harness_sent_nothing()
+    {
+        Send(at => at switch { >= 10_000 and < 14_000 => null, >= 14_000 and < 17_000 => Refused, _ => Prompt });
+        _meter.AddPause(new Period(10_000 * Ms, 14_000 * Ms));
+
+        var outage = Assert.Single(Outages);
+        Assert.InRange((outage.LengthNs + outage.HiddenNs) / Ms, 7000, 7005);
+    }
+
+    [Fact]
+    public void A_pause_at_the_end_of_the_run_does_not_end_an_outage()
+    {
+        Send(at => at >= 10_000 ? Refused : Prompt);
+        _meter.AddProxyPause(new Period(18_000 * Ms, End * Ms));
+
+        Assert.True(Assert.Single(Outages) is { HasEnded: false, LengthNs: 8000 * Ms });
+    }
 
     [Fact]
     public void A_generator_that_stops_causes_no_outage()
