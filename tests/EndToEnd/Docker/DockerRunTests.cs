@@ -24,7 +24,7 @@ public sealed class DockerRunTests
         "raft", "--workload b --duration 20s", "kill:n0@1s for 3s", "kill:n1@1s for 3s", "pause:n2@7s for 1s",
         "oom:n3@9s for 1s")]
     [InlineData(
-        "ecc", "--workload a --duration 22s", "throttle:n0@1s for 2s to 0.02", "kill:n1@5s for 2s",
+        "ecc", "--workload a --duration 22s", "throttle:n0@1s for 2s to 0.01", "kill:n1@5s for 2s",
         "restart:n2@5s", "pause:n3@9s for 1s", "oom:n4@11s for 1s")]
     public async Task A_run_in_containers_is_valid_through_faults_with_the_resources_of_every_node(
         string strategy, string options, params string[] faults)
