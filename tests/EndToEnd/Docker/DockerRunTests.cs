@@ -17,14 +17,16 @@ public sealed class DockerRunTests
 
     /// <summary>
     /// Starting and removing containers takes longer than a fault, so each run sees several; two nodes end at
-    /// once, which is as many as may be away. Under cgroup v1, a small node can survive its memory limit for 10 s.
+    /// once, which is as many as may be away. Under cgroup v1, a small node can survive its memory limit for 10 s,
+    /// so ECC's nodes grow by inserts.
     /// </summary>
     [Theory]
     [InlineData(
         "raft", "--workload b --duration 20s", "kill:n0@1s for 3s", "kill:n1@1s for 3s", "pause:n2@7s for 1s",
         "oom:n3@9s for 1s")]
     [InlineData(
-        "ecc", "--workload a --duration 22s", "throttle:n0@1s for 2s to 0.01", "kill:n1@5s for 2s",
+        "ecc", "--workload a --duration 22s -p insertproportion=0.5 --value-size 16KiB",
+        "throttle:n0@1s for 2s to 0.01", "kill:n1@5s for 2s",
         "restart:n2@5s", "pause:n3@9s for 1s", "oom:n4@11s for 1s")]
     public async Task A_run_in_containers_is_valid_through_faults_with_the_resources_of_every_node(
         string strategy, string options, params string[] faults)
