@@ -244,7 +244,7 @@ public sealed class DockerRunTests
         "replace" => ("data removed", "serving after"),
         "pause" => ("paused (freezer)", "running"),
         "oom" => ("killed for memory (OOM)", "memory limit restored, serving after"),
-        "throttle" => ("limited to 0.02 CPUs, throttled after", "limit lifted; throttled in"),
+        "throttle" => ("limited to 0.01 CPUs, throttled after", "limit lifted; throttled in"),
         "disk-full" => (
             "no space left on device", "volume freed; the node had stopped with exit code 74, serving after"),
         "slow-link" => ("requested: delay 30ms", "the delay was"),
