@@ -92,6 +92,11 @@ public sealed class GateAssessment
 
     internal Urgency UrgencyOf(RoundShare share)
     {
+        if (share.Kind == RoundKind.Leak)
+        {
+            return share.Done == 0 ? UrgencyOfLeakRound() : Urgency.None;
+        }
+
         bool isMain = share.Kind == RoundKind.Main;
         bool isLong = share.Kind is RoundKind.Soak or RoundKind.LeaderKill;
         if (share.Done == 0 && !isLong)
@@ -146,6 +151,17 @@ public sealed class GateAssessment
         return new Decision(Next: null, doubt is null ? GateVerdict.Passed : GateVerdict.Undecided, doubt);
     }
 
+    /// <summary>The round comes before further soak rounds, because it usually makes them unnecessary.</summary>
+    private Urgency UrgencyOfLeakRound()
+    {
+        if (!checks[FailState.Open].Any(check => check.MayHideLeak))
+        {
+            return Urgency.None;
+        }
+
+        return outcomes.Any(MayBeWorse) ? Urgency.Doubt : Urgency.LongRound;
+    }
+
     private Urgency UrgencyOfLongRound(RoundShare share)
     {
         RoundShare main = state.Main;
@@ -172,7 +188,8 @@ public sealed class GateAssessment
         }
 
         // A suspicion that came to nothing may have taken the time of other kinds of rounds.
-        if (state.MainRounds < SeriesJudge.MinGateRounds || state.Rounds.Any(share => share.Done == 0))
+        bool lacksKind = state.Rounds.Any(share => share is { Done: 0, Kind: not RoundKind.Leak });
+        if (state.MainRounds < SeriesJudge.MinGateRounds || lacksKind)
         {
             return GateDoubt.TooFewRounds;
         }

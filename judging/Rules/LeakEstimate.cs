@@ -25,13 +25,16 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
     private const double LevelToFail = 0.02;
 
     /// <param name="margin">The allowed regression, as a fraction of the baseline.</param>
-    public static LeakEstimate From(IReadOnlyList<FlooredPair> pairs, double margin)
+    public static LeakEstimate From(IReadOnlyList<FlooredPair> pairs, double margin, MagnifiedPair? magnified)
     {
         double allowance = pairs.Average(pair => Math.Max(pair.Floor - pair.Credit, margin * pair.Baseline));
 
         // A leak is part of the growth. One allowance is kept in reserve for a heap that shrinks meanwhile.
         double grown = pairs.Max(pair => pair.Candidate);
-        bool hasGrownLittle = grown < (LargeAllowances - 1) * allowance;
+        double little = (LargeAllowances - 1) * allowance;
+        double magnifiedMost = magnified?.MostLeaked(reserve: allowance) ?? double.PositiveInfinity;
+        bool hasGrownLittle = grown < little || magnifiedMost < LargeAllowances * allowance;
+        grown = Math.Min(grown, magnifiedMost);
         if (pairs.Count < MinPairs)
         {
             return new(grown, hasGrownLittle, IsShown: false);
@@ -43,7 +46,8 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
         double error = Math.Sqrt(2 * squares / freedom / pairs.Count);
         double excess = pairs.Average(pair => pair.Candidate - pair.Baseline) - pairs.Min(pair => pair.Credit);
         double most = excess + (StudentT.Critical(LevelToPass, freedom) * error);
-        bool isSmall = hasGrownLittle || most < LargeAllowances * allowance;
+        bool isContradicted = magnified?.Excess >= little;
+        bool isSmall = hasGrownLittle || (most < LargeAllowances * allowance && !isContradicted);
         bool isShown = excess > StudentT.Critical(LevelToFail, freedom) * error;
         return new(Math.Min(grown, most), isSmall, isShown);
     }

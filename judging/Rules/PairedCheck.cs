@@ -15,6 +15,9 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
     /// <summary>True if rounds of every kind add a pair, and not only those of <see cref="Round"/>.</summary>
     public bool IsInAllRounds { get; init; }
 
+    /// <summary>The result of the leak round, or null if none counts.</summary>
+    public MagnifiedPair? Magnified { get; init; }
+
     /// <summary>The verdict, or null if the metric was not measured.</summary>
     public FailState? State
     {
@@ -25,7 +28,7 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
                 return LacksCandidate ? FailState.Open : null;
             }
 
-            return Rule?.Judge(Pairs) ?? Events.State;
+            return Rule?.Judge(Pairs, Magnified) ?? Events.State;
         }
     }
 
@@ -37,7 +40,7 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
 
     /// <summary>The bounds of a leak, or null if the check is of another kind or was not measured.</summary>
     public LeakEstimate? Leak =>
-        Rule is { BoundsLeak: true } && Pairs.Count > 0 ? LeakEstimate.From(Pairs, Rule.Margin) : null;
+        Rule is { BoundsLeak: true } && Pairs.Count > 0 ? LeakEstimate.From(Pairs, Rule.Margin, Magnified) : null;
 
     /// <summary>True if the candidate does not look worse, but the pairs cannot rule out a large leak yet.</summary>
     public bool MayHideLeak => Leak is { IsSmall: false } && Rule!.JudgeByCount(Pairs) == FailState.Kept;

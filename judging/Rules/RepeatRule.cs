@@ -77,7 +77,7 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
     public double WorstBaseline(IReadOnlyList<FlooredPair> pairs) => pairs.Select(pair => pair.Baseline).MaxBy(Badness);
 
-    public FailState Judge(IReadOnlyList<FlooredPair> pairs)
+    public FailState Judge(IReadOnlyList<FlooredPair> pairs, MagnifiedPair? magnified = null)
     {
         FailState counted = JudgeByCount(pairs);
         if (!BoundsLeak || counted == FailState.Open)
@@ -85,7 +85,7 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
             return counted;
         }
 
-        LeakEstimate leak = LeakEstimate.From(pairs, Margin);
+        LeakEstimate leak = LeakEstimate.From(pairs, Margin, magnified);
         bool isConfirmed = counted == FailState.Kept ? leak.IsSmall : leak.IsShown || FarWorse(pairs).Count >= Repeats;
         return isConfirmed ? counted : FailState.Open;
     }

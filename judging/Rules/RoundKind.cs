@@ -31,6 +31,11 @@ public enum RoundKind
 
     /// <summary>A closed loop saturates the store over many connections.</summary>
     Connections,
+
+    /// <summary>
+    /// A closed loop makes many times the writes of a soak round, so that a leak stands out from the heap's own growth.
+    /// </summary>
+    Leak,
 }
 
 public sealed class RoundKindConverter()

@@ -61,7 +61,7 @@ public static class GateChecks
 
         // Much of the baseline's growth may be a heap that warms up, so a margin on it would hide a leak. But such a
         // heap also varies, so a difference that is small beside it only prevents a pass.
-        Memory("memory-growth", "memory growth under load", AtFixedRate(MemoryGrowth),
+        Memory("memory-growth", "memory growth under load", AtFixedRate(run => run.MemoryGrowth),
             new(Margin: 0, Amount, GrowthFloor)
                 { MarginToFail = 0.25, BoundsLeak = true, Credit = Saved, Writes = run => run.WritesUntilLate }),
         Memory("memory-peak", "peak memory", AtFixedRate(run => Max(run.Memory)),
@@ -199,16 +199,13 @@ public static class GateChecks
         return hasFiles && !hasWrites ? null : MiB * baseline.Run.Manifest.Nodes;
     }
 
-    private static double? MemoryGrowth(SoakRun run) =>
-        run.LateMedian(run.Memory) - run.Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
-
     /// <summary>
     /// Computes the floor for memory after loading. The candidate may allocate up front what the baseline allocates
     /// later, such as replica buffers.
     /// </summary>
     private static double? LoadedFloor(SoakRun baseline, SoakRun candidate)
     {
-        double takenLater = MemoryGrowth(baseline) - MemoryGrowth(candidate) ?? 0;
+        double takenLater = baseline.MemoryGrowth - candidate.MemoryGrowth ?? 0;
         return (MemoryFloorPerNode * baseline.Run.Manifest.Nodes) + Math.Max(0, takenLater);
     }
 

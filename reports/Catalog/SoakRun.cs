@@ -30,6 +30,10 @@ internal sealed class SoakRun(Findings findings)
 
     public IEnumerable<TimedValue> Memory => OfAllNodes(row => row.RssBytes);
 
+    /// <summary>The growth of resident memory from the loading of the records until late in the run.</summary>
+    public double? MemoryGrowth =>
+        LateMedian(Memory) - Footprint?.LoadedRssBytes is double grown ? Math.Max(0, grown) : null;
+
     public IEnumerable<TimedValue> DiskKept => (Footprint?.DataSizes ?? [])
         .Select(size => new TimedValue(findings.Clock.Seconds(size.AtNs), size.Bytes));
 
@@ -149,7 +153,7 @@ internal sealed class SoakRun(Findings findings)
     public double? LateHandles(Func<HandleSample, long?> count) => Run.Manifest.Round switch
     {
         RoundKind.Soak => LateMedian(Handles(count)),
-        RoundKind.Saturation or RoundKind.Connections => null,
+        RoundKind.Saturation or RoundKind.Connections or RoundKind.Leak => null,
         _ => Footprint?.Handles?.Select(count).LastOrDefault(),
     };
 

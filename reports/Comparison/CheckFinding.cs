@@ -6,7 +6,9 @@ namespace Testbed.Reports;
 internal sealed class CheckFinding
 {
     /// <param name="round">The kind of round that produces the check's samples.</param>
-    public CheckFinding(Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs)
+    /// <param name="leakRound">The pair of runs of the <see cref="RoundKind.Leak"/> round, if there was one.</param>
+    public CheckFinding(
+        Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs, RunPair? leakRound = null)
     {
         CheckSpec spec = metric.Check!;
         List<FlooredPair> values = [];
@@ -42,6 +44,7 @@ internal sealed class CheckFinding
         Samples = new PairedCheck(metric.Name, round, rule, values)
         {
             LacksCandidate = lacksCandidate, IsInAllRounds = spec.Scope == CheckScope.AllRounds,
+            Magnified = spec.BoundsLeak && leakRound is { } longer ? Magnify(longer, measured) : null,
         };
     }
 
@@ -86,6 +89,18 @@ internal sealed class CheckFinding
 
     /// <summary>The size of the leak that the heap could hide, or null if that is within the limit.</summary>
     public string? HiddenLeak => Samples.Leak?.Most is double most && most > Allowed ? SizeOf(most) : null;
+
+    /// <summary>
+    /// The larger leak that only the leak round ruled out, or null. That round adds writes, but hardly any time.
+    /// </summary>
+    public string? LeakByTime
+    {
+        get
+        {
+            double? most = (Samples with { Magnified = null }).Leak?.Most;
+            return most > Samples.Leak?.Most && most > Allowed ? "+" + Metric.Format(most) : null;
+        }
+    }
 
     public string Word => State switch
     {
@@ -140,6 +155,25 @@ internal sealed class CheckFinding
         Typical(pair => Math.Abs(Samples.Rule!.Limit(pair.Baseline, pair.Floor) - pair.Baseline));
 
     private IEnumerable<RunPair> WorsePairs => Runs.Where((_, i) => (Samples with { Pairs = [Values[i]] }).Beyond > 0);
+
+    /// <summary>Returns null unless both runs made enough writes to say more than a soak round does.</summary>
+    private static MagnifiedPair? Magnify(RunPair leakRound, List<RunPair> soaks)
+    {
+        double? usualWrites = soaks.Average(pair => (double?)new SoakRun(pair.Candidate).WritesUntilLate);
+        if (GrowthOf(leakRound.Baseline) is { } baseline && GrowthOf(leakRound.Candidate) is { } candidate)
+        {
+            return new MagnifiedPair(baseline, candidate);
+        }
+
+        return null;
+
+        MagnifiedGrowth? GrowthOf(Findings findings)
+        {
+            SoakRun run = new(findings);
+            double multiple = usualWrites >= 1 ? run.WritesUntilLate / usualWrites.Value : 0;
+            return multiple >= MagnifiedGrowth.MinMultiple && run.MemoryGrowth is { } grown ? new(grown, multiple) : null;
+        }
+    }
 
     private string SizeOf(double? amount)
     {

@@ -95,7 +95,8 @@ internal sealed class ComparisonModel
             CheckScope.AllRounds => [new(check, margin, RoundKind.Main, pairs.SelectMany(kind => kind))],
             CheckScope.FollowerKill => [In(HasKillRounds ? RoundKind.Kill : RoundKind.Main)],
             CheckScope.LeaderKill => [In(RoundKind.LeaderKill)],
-            _ when Rules.HasBudget || Soaks.Any() => [In(RoundKind.Soak)],
+            _ when Rules.HasBudget || Soaks.Any() =>
+                [new(check, margin, RoundKind.Soak, Soaks, pairs[RoundKind.Leak].FirstOrDefault())],
 
             // If the user supplied the runs, they substitute for soak rounds.
             _ => [new(check, margin, RoundKind.Soak, pairs[RoundKind.Main].Where(pair => !pair.IsSliced))],

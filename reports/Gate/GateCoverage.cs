@@ -35,8 +35,7 @@ internal sealed record GateCoverage(
             .Select(same => new MetricGroup(same.Key.Topic, same.Key.Condition, [.. same]))
             .ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
         CheckFinding[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
-        IEnumerable<string> leaks = checks.Where(check => check is { State: FailState.Kept, HiddenLeak: not null })
-            .Select(check => $"a leak of up to {check.HiddenLeak}, which the heap's own growth could hide");
+        IEnumerable<string> leaks = checks.Where(check => check.State == FailState.Kept).SelectMany(HiddenLeaks);
         return new(
             [.. Bounded(isRuledOut[true]), .. Passed(checks)],
             [.. Unbounded(isRuledOut[false]), .. checks.Where(check => !IsClean(check)).Select(Doubt), .. leaks],
@@ -75,6 +74,19 @@ internal sealed record GateCoverage(
 
     private static bool IsClean(CheckFinding check) =>
         check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
+
+    private static IEnumerable<string> HiddenLeaks(CheckFinding check)
+    {
+        if (check.HiddenLeak is { } size)
+        {
+            yield return $"a leak of up to {size}, which the heap's own growth could hide";
+        }
+
+        if (check.LeakByTime is { } sizeByTime)
+        {
+            yield return $"a leak of up to {sizeByTime} that grows with time, and not with the writes";
+        }
+    }
 
     private static string Doubt(CheckFinding check)
     {

@@ -9,6 +9,14 @@ namespace Testbed.Harness.Series.Gate;
 /// <summary>Runs the rounds that <see cref="SeriesJudge"/> asks for, until it gives a verdict.</summary>
 internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
 {
+    /// <summary>The kinds of rounds that a gate can do without, as its result names them.</summary>
+    private static readonly Dictionary<RoundKind, string> s_optionalRounds = new()
+    {
+        [RoundKind.LeaderKill] = "the primary's kill",
+        [RoundKind.Connections] = "many connections",
+        [RoundKind.Leak] = "the leak round",
+    };
+
     private readonly LagLimit _lag = new(options.Run.Load);
     private TimeSpan _attemptBegan;
 
@@ -39,7 +47,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             if (rounds.CountOf(kind) == 1 && IsTooHardForBaseline(kind, runs))
             {
                 rounds.Drop(kind);
-                var what = kind == RoundKind.LeaderKill ? "the primary's kill" : "many connections";
+                var what = s_optionalRounds[kind];
                 var why = $"{what} (the baseline's run was {RunSeries.Describe(runs[0].Summary)})";
                 gate = gate with { Unmeasured = [.. gate.Unmeasured, why] };
                 continue;
@@ -61,7 +69,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// limits connections. The gate then skips such rounds, unless the store violated a guarantee.
     /// </summary>
     private static bool IsTooHardForBaseline(RoundKind kind, IReadOnlyList<FinishedRun> runs) =>
-        kind is RoundKind.LeaderKill or RoundKind.Connections
+        s_optionalRounds.ContainsKey(kind)
         && VerdictOf(runs[0].Summary) is not null
         && runs.All(run => run.Summary.ExitCode != ExitCodes.Invalid);
 

@@ -64,6 +64,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
 
+    /// <summary>The length of a gate's leak round, or null if it can have none.</summary>
+    public long? LeakNanos { get; init; }
+
     /// <inheritdoc cref="ComparedKills.WaveNanos"/>
     public long? WaveNanos { get; init; }
 
@@ -210,6 +213,7 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
                 ?? KillWaves.UntilRecovered(kills, CatchUpNanos)
                     .AddTo(healthy, kills, hasLeader, killsLeader: false),
             RoundKind.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
+            RoundKind.Leak => Soak!.AddLeakTo(healthy, run.Load, run.Data, LeakNanos!.Value),
             RoundKind.LeaderKill => KillWaves.Single(kills, FailoverNanos, CatchUpNanos)
                 .AddTo(healthy, kills, hasLeader, killsLeader: true),
             RoundKind.Saturation when !IsGate && !run.Load.AreClientsChosen =>

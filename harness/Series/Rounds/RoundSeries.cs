@@ -1,4 +1,5 @@
 using Testbed.Faults;
+using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Steps;
@@ -161,6 +162,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             if (kind == RoundKind.Soak && _plan.IsGate)
             {
                 SeparateSidesIfStalled(runs[0].Summary);
+                OfferLeakRound(first.Load);
             }
         }
 
@@ -210,6 +212,16 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         }
     }
 
+    /// <summary>Lets the judge ask for a leak round, if one can make many more writes than the soak round did.</summary>
+    private void OfferLeakRound(LoadSettings soak)
+    {
+        if (Soaks == 1 && _plan.Sides[0].Load.OperationCount is null && _plan.Soak!.LeakNanos(soak) is { } nanos)
+        {
+            _plan = _plan with { LeakNanos = nanos };
+            _shares[RoundKind.Leak] = new RoundShare(RoundKind.Leak, Weight: 1);
+        }
+    }
+
     private void SeparateSidesIfStalled(Summary soak)
     {
         if (_plan.Soak!.IsSideBySide && SoakPlan.HasStalled(soak))
@@ -221,7 +233,8 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     }
 
     /// <summary>Returns true for the kinds of rounds that are never time-sliced.</summary>
-    public bool IsInRealTime(RoundKind kind) => kind == RoundKind.Soak || (kind == RoundKind.Kill && !_plan.IsGate);
+    public bool IsInRealTime(RoundKind kind) =>
+        kind is RoundKind.Soak or RoundKind.Leak || (kind == RoundKind.Kill && !_plan.IsGate);
 
     public int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
 
@@ -243,6 +256,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             {
                 RoundKind.Soak => (_plan.Soak!.IsSideBySide || runs.All(_plan.Soak.WasMostlyQuiet))
                     && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
+
+                // Only its memory is judged, which other programs do not change.
+                RoundKind.Leak => true,
 
                 // A further pair says more about a failover than a repeated one, and the report names the disturbance.
                 _ => kind == RoundKind.Kill && !_plan.IsGate,
@@ -288,6 +304,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         RoundKind.LeaderKill => " with the primary killed",
         RoundKind.Connections => Invariant($" over {_plan.Connections} connections"),
         RoundKind.Saturation => " at saturation",
+        RoundKind.Leak => " at full speed in search of a leak",
         RoundKind.Soak => _plan.Soak!.IsSideBySide ? " in real time (soak, side by side)" : " in real time (soak)",
         _ => _plan.HasKillRounds ? " without faults" : "",
     };

@@ -1,6 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
+using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -25,6 +26,9 @@ internal sealed record SoakPlan(long Nanos)
     /// values.
     /// </summary>
     private const double UsualValueBytes = 1024;
+
+    /// <summary>A leak round aims at this many times the operations of a soak round.</summary>
+    private const double LeakMultiple = 10;
 
     private const long WarmupNanos = 1_000_000_000;
     private const long AfterKillNanos = 500_000_000;
@@ -65,6 +69,9 @@ internal sealed record SoakPlan(long Nanos)
     /// </summary>
     private long Affordable { get; init; } = MaxPrecondition;
 
+    /// <summary>The highest goodput that both configurations have reached in one round.</summary>
+    private double PeakRate { get; init; }
+
     /// <summary>
     /// Returns true if the run stalled, meaning that its steady-state p99.9 latency exceeded 50 ms. A stall in the
     /// baseline loosens the regression limits, which can hide a stall in the candidate.
@@ -88,13 +95,37 @@ internal sealed record SoakPlan(long Nanos)
         // Do not run clusters concurrently with fsync: they share the disk queue, so one stall would affect them all.
         var canShare = rounds[^1].All(run => run.Slices is not null)
             && !usesFsync && loads.All(load => load.IsPaced);
-        var operations = (long)(rounds.Max(round => round.Min(MachineLoad.Goodput)) * Nanos / 1e10);
+        var peakRate = rounds.Max(round => round.Min(MachineLoad.Goodput));
+        var operations = (long)(peakRate * Nanos / 1e10);
         return this with
         {
             IsSideBySide = canShare && rounds.Any(round => ShowsRoomForAll(round, loads, cpus)),
             Affordable = Math.Min(MaxPrecondition, operations / 100 * 100),
+            PeakRate = peakRate,
         };
     }
+
+    /// <summary>
+    /// Returns the length of a leak round: at most two soak rounds, and enough for the nodes to be sampled. Returns
+    /// null if the store is too slow to make many more operations in that time than the given soak run did.
+    /// </summary>
+    public long? LeakNanos(LoadSettings soak)
+    {
+        var operations = soak.Precondition + (soak.Shape.Peak * Nanos / 1e9);
+        if (!soak.Shape.IsPaced || 1e9 * operations / PeakRate is not { } nanosForAsMany
+            || MagnifiedGrowth.MinMultiple * nanosForAsMany > 2 * Nanos)
+        {
+            return null;
+        }
+
+        var seconds = (long)Math.Ceiling(LeakMultiple * nanosForAsMany / 1e9);
+        return Math.Min(Math.Max(seconds * 1_000_000_000, RoundPlan.WholeNanos), 2 * Nanos);
+    }
+
+    /// <summary>Turns a run into a leak round's, with the same records as in a soak round.</summary>
+    public RunSpec AddLeakTo(RunSpec healthy, LoadSettings load, DataSettings data, long nanos) =>
+        Aged(healthy, load, data).Without(Flags.Precondition, Flags.Arrival)
+            .With(Flags.Rate, LoadShape.Max).With(Flags.Duration, nanos);
 
     /// <param name="healthy">The run's spec without faults and thresholds.</param>
     public RunSpec AddTo(RunSpec healthy, StoreSetup store, LoadSettings load, DataSettings data)

@@ -21,7 +21,9 @@ public sealed class SeriesJudgeTests
     [Fact]
     public void Every_deciding_metric_and_check_can_fail_a_gate_of_four_minutes()
     {
-        Assert.Equal(Enum.GetValues<RoundKind>().Length - 1, Deciding.DistinctBy(each => each.Round).Count());
+        // A leak round only informs a check of the soak rounds.
+        RoundKind[] others = [.. Enum.GetValues<RoundKind>().Except(Deciding.Select(each => each.Round))];
+        Assert.Equal([RoundKind.Trial, RoundKind.Leak], others);
         Assert.Equal(GateVerdict.Passed, Gate("nothing", RoundKind.Main, 1));
         Assert.All(Deciding, each => Assert.Equal(GateVerdict.Regression, Gate(each.Name, each.Round, 3)));
     }

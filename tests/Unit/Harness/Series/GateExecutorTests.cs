@@ -98,6 +98,30 @@ public sealed partial class GateExecutorTests : IDisposable
         Assert.Equal(soaks, _runs.Made.Count(IsSoakOfCandidate));
     }
 
+    /// <summary>The nodes hold 100 MB after loading. A fake run answers about 2,000 operations a second.</summary>
+    [Theory]
+    [InlineData(105, "--rate=100", 0, 1)]
+    [InlineData(300, "--rate=100", 1, 1)]
+    [InlineData(300, "--rate=20000", 0, 3)]
+    public async Task A_growing_heap_gets_one_leak_round_if_the_store_is_fast_enough_for_it(
+        long lateMegabytes, string rate, int leakRounds, int soaks)
+    {
+        Summary? first = null;
+        _runs.Change = summary =>
+        {
+            first ??= summary with { Footprint = new Footprint(1) { LoadedRssBytes = 100_000_000 } };
+            var writes = _runs.Made[^1].Context.Round == RoundKind.Leak ? 5_000_000 : 50_000;
+            return first with { Check = first.Check with { AcknowledgedWrites = writes } };
+        };
+        _runs.Samples = run => [.. run.Nodes.Select(row => row with { RssBytes = lateMegabytes * 1_000_000 / 5 })];
+
+        Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=20m", rate));
+
+        var made = _runs.Made.FindAll(run => run.Context.Round == RoundKind.Leak);
+        Assert.Equal((2 * leakRounds, soaks), (made.Count, _runs.Made.Count(IsSoakOfCandidate)));
+        Assert.All(made, run => Assert.True(run is { Context.Slices: null, Load.Shape.IsPaced: false }));
+    }
+
     [Theory]
     [InlineData(1.7, "--seed=1", 2_000)]
     [InlineData(1.1, "--seed=1", 300)]

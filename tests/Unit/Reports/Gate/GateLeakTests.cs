@@ -95,6 +95,34 @@ public sealed class GateLeakTests
         Assert.DoesNotContain("growth under load +38.0 MB", string.Concat(coverage.RuledOut), StringComparison.Ordinal);
     }
 
+    /// <summary>A soak round makes 38,000 writes until its memory is read, and the floor is 38 MB.</summary>
+    [Theory]
+    [InlineData(240, 240, 400_000, 1, FailState.Kept)]
+    [InlineData(240, 1_400, 400_000, 1, FailState.Open)]
+    [InlineData(240, 1_400, 400_000, 3, FailState.Open)]
+    [InlineData(2_200, 2_200, 400_000, 1, FailState.Open)]
+    [InlineData(2_200, 2_200, 400_000, 3, FailState.Kept)]
+    [InlineData(0, 0, 60_000, 1, FailState.Open)]
+    public void A_leak_round_clears_a_heap_that_levels_off_and_keeps_a_leak_from_passing(
+        int baseline, int candidate, int writes, int soaks, FailState state)
+    {
+        GateSeries series = Series(new(0.1), 220, 220, soaks);
+        series.Add(new(Grown(RoundKind.Leak, baseline, writes), Grown(RoundKind.Leak, candidate, writes)));
+
+        Assert.Equal(state, Growth(series).State);
+    }
+
+    [Fact]
+    public void A_pass_by_a_leak_round_does_not_rule_out_a_leak_that_grows_with_time()
+    {
+        GateSeries series = Series(new(0.1), 220, 220, soaks: 1);
+        series.Add(new(Grown(RoundKind.Leak, 240, 400_000), Grown(RoundKind.Leak, 240, 400_000)));
+
+        GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, series));
+
+        Assert.Contains("a leak of up to +220 MB that grows with time, and not with the writes", coverage.NotRuledOut);
+    }
+
     [Fact]
     public void An_undecided_gate_says_how_close_or_how_far_the_candidate_was()
     {
@@ -123,22 +151,22 @@ public sealed class GateLeakTests
         series.Add(new(Plain, Plain));
         for (int soak = 0; soak < soaks; soak++)
         {
-            series.Add(new(Soak(baseline), Soak(candidate)));
+            series.Add(new(Grown(RoundKind.Soak, baseline, 49_000), Grown(RoundKind.Soak, candidate, 49_000)));
         }
 
         return series;
     }
 
-    private static RunData Soak(int grownMegabytes) => Plain with
+    private static RunData Grown(RoundKind round, int grownMegabytes, int writes) => Plain with
     {
         Manifest = Plain.Manifest with
         {
-            Round = RoundKind.Soak, WorkloadProperties = new Dictionary<string, string> { ["recordcount"] = "10000" },
+            Round = round, WorkloadProperties = new Dictionary<string, string> { ["recordcount"] = "10000" },
         },
         Summary = Plain.Summary with
         {
             Footprint = new Footprint(1) { LoadedRssBytes = Loaded },
-            Check = Plain.Summary.Check with { AcknowledgedWrites = 49_000 },
+            Check = Plain.Summary.Check with { AcknowledgedWrites = writes },
         },
         Nodes = [.. Plain.Nodes.Select(row => row with { RssBytes = (Loaded + (grownMegabytes * Mega)) / 5 })],
     };
