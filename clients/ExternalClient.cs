@@ -128,6 +128,12 @@ public abstract class ExternalClient(ExternalClientOptions options) : IKvClient
     /// <summary>Waits until the server has ended the write of a client for a single use.</summary>
     internal virtual Task SettleAsync() => Task.CompletedTask;
 
+    /// <summary>
+    /// Returns true if a client for a single use still has its connection after a failed write, and the server has not
+    /// said that it is a replica.
+    /// </summary>
+    internal virtual Task<bool> StaysConnectedAsync() => Task.FromResult(false);
+
     /// <summary>Closes the pooled connections that are not in use.</summary>
     internal virtual void CloseIdle()
     {

@@ -78,8 +78,9 @@ public sealed record ExternalClientOptions
     public int? MaxConnections { get; init; }
 
     /// <summary>
-    /// True if the client sends only one write to its only address, after another client has prepared the store. It
-    /// opens no second connection, since a round-robin balancer would then send each such write to the same server.
+    /// True if the client only writes, one write at a time over one connection, after another client has prepared the
+    /// store. It never resends a write or replaces that connection. It opens no second one, since a round-robin
+    /// balancer would then send each such client to the same server.
     /// </summary>
     public bool IsSingleUse { get; init; }
 

@@ -83,6 +83,9 @@ internal sealed record KnownServer
     /// <summary>True if a primary acknowledges writes without other nodes, unless it is configured to wait.</summary>
     public bool CommitsAlone { get; init; }
 
+    /// <summary>True if the store's usual drivers stay with a deposed primary until it ends the connection.</summary>
+    public bool DriversStayConnected { get; init; }
+
     /// <summary>The writes per second that a primary admits while only an arbiter supports it, or null.</summary>
     public int? WritesBesideArbiter { get; init; }
 

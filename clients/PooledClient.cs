@@ -61,6 +61,9 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
 
     internal override Task SettleAsync() => _single?.SettleAsync() ?? Task.CompletedTask;
 
+    internal override async Task<bool> StaysConnectedAsync() =>
+        _single is not null && LastFault is { NothingDone: true, IsStandby: false } && await _single.SettleAsync();
+
     internal override void CloseIdle() => Array.ForEach(_nodes, node => node.Pool.Shrink(int.MaxValue));
 
     /// <summary>

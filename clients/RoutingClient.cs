@@ -89,6 +89,9 @@ internal abstract class RoutingClient : ExternalClient
     /// <summary>True once any node has passed a probe.</summary>
     protected bool HasServed => _hasServed;
 
+    /// <summary>The error of the latest attempt, or null if it had none.</summary>
+    protected StoreFault? LastFault { get; private set; }
+
     /// <summary>The failure reason for an operation that found only standbys.</summary>
     protected abstract string NoServer { get; }
 
@@ -256,6 +259,7 @@ internal abstract class RoutingClient : ExternalClient
 
             var (answer, fault) = await AttemptAsync(node, call, deadline);
             _silence.Ended(node, call.IsRead);
+            LastFault = fault;
             if (fault is null)
             {
                 return answer.GetValueOrDefault();

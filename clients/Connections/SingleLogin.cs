@@ -9,18 +9,13 @@ internal sealed class SingleLogin<T>(Func<CancellationToken, Task<T>> logIn) : I
     public async Task<TResult> SendAsync<TResult>(
         Func<T, CancellationToken, Task<TResult>> send, CancellationToken cancel)
     {
-        _login = logIn(cancel);
+        _login ??= logIn(cancel);
         return await send(await _login.WaitAsync(cancel), cancel);
     }
 
     /// <summary>Waits for the end of the login and of the request, either of which may have timed out.</summary>
-    public async Task SettleAsync()
-    {
-        if (await OpenedAsync() is { } connection)
-        {
-            await connection.SettleAsync();
-        }
-    }
+    /// <returns>False if there is no working connection.</returns>
+    public async Task<bool> SettleAsync() => await OpenedAsync() is { } connection && await connection.SettleAsync();
 
     public void Dispose() => _ = CloseAsync();
 

@@ -21,6 +21,7 @@ internal static class MySqlKind
         },
         PortPrefix = " --port[ =]", PortVariables = ["MYSQL_TCP_PORT", "MARIADB_PORT_NUMBER", "MYSQL_PORT_NUMBER"],
         DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,
+        DriversStayConnected = true,
         SourceVariables = ["MARIADB_MASTER_HOST", "MYSQL_MASTER_HOST"],
     });
 

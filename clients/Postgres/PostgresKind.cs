@@ -15,6 +15,7 @@ internal static partial class PostgresKind
         ReadLoginsAsync = ReadLoginsAsync, Companions = PostgresCompanions.Describe(), ToolPasswords = [],
         PortPrefix = " --port[ =]| -p | -c ?port=", PortVariables = ["PGPORT", "POSTGRESQL_PORT_NUMBER"],
         DirectoryPrefix = " -D ?", DirectoryVariable = "PGDATA", CommitsAlone = true,
+        DriversStayConnected = true,
     });
 
     private static async Task ReadLoginsAsync(ContainerLogins logins)

@@ -38,6 +38,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     private readonly Task _background;
     private volatile bool _wasAdmitted;
     private volatile bool _isCluster;
+    private volatile bool _staysConnected;
     private long _repeats;
 
     public RespClient(ExternalClientOptions options)
@@ -99,6 +100,8 @@ internal sealed class RespClient : ExternalClient, IBatchClient
     internal override Task OpenAsync(Opening opening, CancellationToken cancel) =>
         _routes.OpenAsync(opening.ReadsReplicas).WaitAsync(cancel);
 
+    internal override Task<bool> StaysConnectedAsync() => Task.FromResult(_staysConnected);
+
     protected override void Begin(KvOperation operation)
     {
         if (RespCommands.Exist(operation.Kind))
@@ -117,6 +120,9 @@ internal sealed class RespClient : ExternalClient, IBatchClient
 
     private async Task LogInAndCarryOutAsync(KvOperation operation)
     {
+        var timeout = TimeSpan.FromMicroseconds(operation.TimeoutMicros);
+        await (_sentinels?.Answered ?? Task.CompletedTask).WaitAsync(timeout, Time, _stop.Token)
+            .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         await _routes.OpenAsync(includesReplicas: false);
         await CarryOutAsync(operation);
     }
@@ -173,7 +179,8 @@ internal sealed class RespClient : ExternalClient, IBatchClient
             }
 
             // Questions about its role would only add to the load of a server that is behind.
-            if (!isBehind)
+            _staysConnected = fault.IsOfPrimary;
+            if (!isBehind && !_login.IsSingleUse)
             {
                 _routes.Doubt();
             }

@@ -46,6 +46,9 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
     /// <inheritdoc cref="StoreFault.IsBusy"/>
     public bool IsBusy { get; private init; }
 
+    /// <summary>True if the server refused a write although it calls itself the primary.</summary>
+    public bool IsOfPrimary { get; private init; }
+
     /// <summary>Classifies a command that received no reply.</summary>
     public static RespFault Of(Delivery delivery) => delivery switch
     {
@@ -61,6 +64,7 @@ internal readonly record struct RespFault(string Reason, bool NothingDone, bool 
             ? new RespFault(word, true, passes)
             {
                 IsDenied = word is "NOAUTH" or "NOPERM", IsBusy = word is "BUSY", Words = reply.Text[word.Length..],
+                IsOfPrimary = word is "NOREPLICAS" or "MISCONF" or "OOM" or "BUSY",
             }
         : new RespFault("server error: " + Phrase(reply.Text), reply.Text == NoScripts, false);
 

@@ -25,6 +25,7 @@ internal static partial class RespKind
             ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["redis", "valkey"] },
             ToolPasswords = [KnownServer.OptionOf("(?:redis|valkey|keydb)-cli", @"-a\s+"), "(?i:REDISCLI_AUTH)="],
             DirectoryPrefix = " --dir[ =]", CommitsAlone = true,
+            DriversStayConnected = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),
 
             // Redis replaces its command line with "redis-server *:6379".

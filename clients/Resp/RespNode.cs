@@ -82,7 +82,14 @@ internal sealed class RespNode : IDisposable
     }
 
     /// <summary>Records that a command was sent. Record its result with <see cref="Ended"/>.</summary>
-    public void Asked() => _line.Asked();
+    public void Asked()
+    {
+        // The line replaces a connection that stays silent.
+        if (!_login.IsSingleUse)
+        {
+            _line.Asked();
+        }
+    }
 
     public void Ended(Delivery delivery)
     {
@@ -178,11 +185,19 @@ internal sealed class RespNode : IDisposable
     {
         var connection = session.Connection;
         var writer = new RespWriter(session.FirstRole, _replicas, Address, _login, _stop.Token);
+        if (_login.IsSingleUse)
+        {
+            // Such a client must not learn of other nodes, to which it would connect.
+            _role = session.FirstRole with { Writer = writer };
+            _tried.TrySetResult();
+            await connection.Ended;
+            return;
+        }
+
         _doubted = NewSignal();
         for (var role = session.FirstRole; role is { Refusal: null };)
         {
-            // A client for a single use must not learn of other nodes, to which it would connect.
-            _role = _login.IsSingleUse || heard(role) ? role with { Writer = writer } : null;
+            _role = heard(role) ? role with { Writer = writer } : null;
             _tried.TrySetResult();
             Volatile.Write(ref _silentFrom, long.MaxValue);
             await ((Task)Task.WhenAny(_doubted.Task, connection.Ended).WaitAsync(RolePeriod, Time))

@@ -20,23 +20,33 @@ internal sealed class Sentinels(
     private static readonly TimeSpan Pause = TimeSpan.FromMilliseconds(50);
 
     private readonly Lock _lock = new();
+    private readonly Dictionary<DnsEndPoint, Opinion?> _upheld = [];
+    private readonly TaskCompletionSource _answered = new(TaskCreationOptions.RunContinuationsAsynchronously);
     private volatile Opinion? _current;
     private volatile string _whyNone = "no connection to a Sentinel";
 
     /// <summary>The reason why no primary is known yet, or null once a Sentinel has reported one.</summary>
     public string? WhyNone => _current is null ? _whyNone : null;
 
+    /// <summary>Completes once a Sentinel has reported a primary.</summary>
+    public Task Answered => _answered.Task;
+
+    /// <summary>A client for a single use asks only once, as a driver does for each connection.</summary>
+    private bool IsDone => login.IsSingleUse && _current is not null;
+
     /// <summary>
-    /// Returns the report with the higher epoch. A partitioned Sentinel still reports the old primary, with an older
-    /// epoch.
+    /// Returns the report with the highest epoch, since a partitioned Sentinel still reports the old primary. The
+    /// current one counts only while a Sentinel upholds it: the others undo a failover whose Sentinel has ended
+    /// before they heard of it.
     /// </summary>
-    public static Opinion Newest(Opinion? current, Opinion heard) =>
-        current is null || heard.Epoch > current.Epoch ? heard : current;
+    /// <param name="upheld">The latest report of each Sentinel that still answers.</param>
+    public static Opinion? Choose(Opinion? current, IEnumerable<Opinion> upheld) =>
+        upheld.OrderByDescending(each => (each.Epoch, each == current)).FirstOrDefault() ?? current;
 
     /// <summary>Polls one Sentinel until stopped, and reconnects after each failure.</summary>
     public async Task WatchAsync(DnsEndPoint sentinel, CancellationToken stop)
     {
-        while (!stop.IsCancellationRequested)
+        while (!stop.IsCancellationRequested && !IsDone)
         {
             using var connection = new RespConnection(sentinel, login, stop);
             if (own.Command is { } command)
@@ -50,27 +60,38 @@ internal sealed class Sentinels(
                 // old address. The first reply has an address too, but it is stale until all replicas are reconfigured.
                 var state = await AskAsync(connection, "SENTINEL", "MASTER", service);
                 var address = await AskAsync(connection, "SENTINEL", "GET-MASTER-ADDR-BY-NAME", service);
+                Opinion? heard = null;
                 if (state.Chunk(2).FirstOrDefault(field => field[0] == "config-epoch") is [_, var epoch]
                     && address is [var host, var port] && HashSlots.Address($"{host}:{port}", sentinel) is { } primary)
                 {
-                    Hear(new Opinion(HashSlots.Number(epoch), primary));
+                    heard = new Opinion(HashSlots.Number(epoch), primary);
                 }
 
+                Hear(sentinel, heard);
                 await Task.Delay(Pause, login.Security.Time, stop)
                     .ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
             }
-            while (!connection.IsClosed);
+            while (!connection.IsClosed && !IsDone);
         }
     }
 
-    private void Hear(Opinion heard)
+    /// <param name="heard">Null if the Sentinel gave no answer.</param>
+    private void Hear(DnsEndPoint sentinel, Opinion? heard)
     {
         lock (_lock)
         {
-            (var former, _current) = (_current, Newest(_current, heard));
-            if (!_current.Primary.Equals(former?.Primary))
+            if (IsDone)
             {
-                named(_current.Primary);
+                return;
+            }
+
+            _upheld[sentinel] = heard;
+            var former = _current;
+            _current = Choose(former, _upheld.Values.OfType<Opinion>());
+            if (_current is { Primary: var primary } && !primary.Equals(former?.Primary))
+            {
+                named(primary);
+                _answered.TrySetResult();
             }
         }
     }

@@ -63,7 +63,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
     /// <summary>The most writes over new connections at once. More than one is needed only while some hang.</summary>
     private const int MostFresh = 4;
 
-    /// <summary>The number of connections, beside all pools, that a <see cref="FreshWriter"/> may have open.</summary>
+    /// <summary>The number of connections, beside all pools, that the writers beside the load may have open.</summary>
     public int Fresh { get; private init; }
 
     /// <summary>The most requests that loading and the final read may have in flight without queueing.</summary>
@@ -166,7 +166,7 @@ internal sealed record ConnectionPlan(int Limit, int Open, int ForReads, double 
             PoolSize = int.TryParse(poolSize, CultureInfo.InvariantCulture, out var size) && size > 0 ? size : null,
             Pools = load.PoolsPerNode * (load.PinsClients ? Math.Max(1, store.Nodes) : 1),
             IdlePools = load.IdlePools,
-            WritesFresh = store.FreshAddresses.Count > 0,
+            WritesFresh = store.HasSideWrites,
             ReadShare = (Share(OperationType.Read) + Share(OperationType.Scan) + twoTrips) / (1 + twoTrips),
             Trips = workload.HasTransactions ? workload.MaxTransactionSteps + 2 : 1 + twoTrips,
             Distance = store.Distance,

@@ -155,14 +155,14 @@ internal static class RunPlanner
 
     private static SurveyedRun WithFreshWrites(SurveyedRun run, WorkloadSpec workload)
     {
-        var store = run.Store with { FreshAddresses = FreshPlan.AddressesOf(run.Faults, run.Store, workload) };
-        if (store.FreshAddresses.Count == 0)
+        var store = SideWritePlan.AddTo(run.Store, run.Faults, workload);
+        if (!store.HasSideWrites)
         {
             return run;
         }
 
         var connections = ConnectionPlan.Of(run.Load, store, workload).Fresh;
-        return run.Noting(FreshPlan.Describe(connections)) with { Store = store };
+        return run.Noting(SideWritePlan.Describe(store, connections)) with { Store = store };
     }
 
     private static SurveyedRun FitToDistance(SurveyedRun run)

@@ -34,8 +34,8 @@ internal class LoadSource : IAsyncDisposable
 
     public LoadGenerator Own { get; }
 
-    /// <summary>The writer over new connections, or null if the run has none.</summary>
-    public FreshWriter? Fresh { get; private init; }
+    /// <summary>The writers beside the load, or null if the run has none.</summary>
+    public SideLoad? Side { get; private init; }
 
     /// <summary>The directory of the client certificate, or null without TLS.</summary>
     public string? Certificates { get; private init; }
@@ -64,15 +64,14 @@ internal class LoadSource : IAsyncDisposable
         {
             KeyPrefix = workload.Spec.KeyPrefix,
         };
-        var fresh = plan.Fresh == 0 ? null : new FreshWriter(
-            workload.Spec, clientOptions with { Nodes = store.FreshAddresses }, plan.Fresh, Connect,
-            each => recording.History.Add(each), clock);
+        var writes = new SideWrites(workload.Spec, each => recording.History.Add(each), clock);
+        var side = SideLoad.Of(store, plan.Fresh, writes, clientOptions, Connect, clock);
         var sink = new RecorderSink(recorder.CreateWorker(), recording.History);
         if (settings.Generators == 0)
         {
             return new LoadSource(client, new LoadGenerator(client, workload, load, sink, clock), clock)
             {
-                Certificates = certificates, Fresh = fresh,
+                Certificates = certificates, Side = side,
             };
         }
 
@@ -84,7 +83,7 @@ internal class LoadSource : IAsyncDisposable
         var own = new LoadGenerator(client, workload, load, group.Over(sink), clock);
         group.Written = own.MarkWritten;
         var job = JobOf(store, workload.Spec, cluster, clientOptions, load);
-        return new Shared(client, own, clock, group, job) { Certificates = certificates, Fresh = fresh };
+        return new Shared(client, own, clock, group, job) { Certificates = certificates, Side = side };
 
         IKvClient Connect(KvClientOptions options) =>
             store.System.Client.Connect(options, store.Settings, cluster.FurtherAddresses);
@@ -134,7 +133,8 @@ internal class LoadSource : IAsyncDisposable
         found.With(CauseKind.ClientFailed, Client.Fault) with
         {
             ClientCounters = Client.Counters(), Notes = [.. found.Notes, .. Client.Warnings],
-            FreshWrites = Fresh?.Metrics, FreshLog = Fresh?.Log,
+            FreshWrites = Side?.Fresh?.Metrics, FreshLog = Side?.Fresh?.Log,
+            KeptWrites = Side?.Kept?.Metrics, KeptLog = Side?.Kept?.Log,
         };
 
     public virtual ValueTask DisposeAsync() => Client.DisposeAsync();

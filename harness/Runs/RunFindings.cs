@@ -89,9 +89,13 @@ internal sealed record RunFindings
     /// <summary>The resource usage of each node during the measurement.</summary>
     public IReadOnlyList<NodeSampler.Usage> Usage { get; init; } = [];
 
-    public FreshWriteMetrics? FreshWrites { get; init; }
+    public SideWriteMetrics? FreshWrites { get; init; }
 
     public FreshLog? FreshLog { get; init; }
+
+    public SideWriteMetrics? KeptWrites { get; init; }
+
+    public KeptLog? KeptLog { get; init; }
 
     public IReadOnlyDictionary<string, long> ClientCounters { get; init; } = new Dictionary<string, long>();
 

@@ -352,7 +352,7 @@ internal sealed class RunPhases(
         view.Phase(PhaseNames.WarmUp);
         watch.MeasuredFromNanos = _measuredFrom = warmupFrom + run.Load.WarmupNanos;
         var network = watch.Network?.WatchAsync(_measuredFrom, running) ?? Task.CompletedTask;
-        var fresh = load.Fresh?.RunAsync(running, _measuredFrom, load.Own.Engine.Written) ?? Task.CompletedTask;
+        var beside = load.Side?.RunAsync(running, _measuredFrom, load.Own.Engine.Written) ?? Task.CompletedTask;
         var executor = watch.ExecutorFrom(_measuredFrom);
         using var restarts = new TimeLimit(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
@@ -366,7 +366,7 @@ internal sealed class RunPhases(
         var held = EndHeldLoadAsync(faults, running, end);
         var measuring = EndMeasuringAsync(running);
         var data = _footprint.WatchDataAsync(running, run.Context.Round, run.Load.DurationNanos);
-        await Task.WhenAll(held, measuring, data, network, fresh);
+        await Task.WhenAll(held, measuring, data, network, beside);
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.
         var healing = run.Place.Kind == ClusterKind.Attach ? CancellationToken.None : cancel;

@@ -37,7 +37,7 @@ internal sealed class RunSession(
         await using var app = run.App is null ? null : new AppWatch(run, run.App, clock, view);
         var found = await DriveAsync(recording, outages, app, interruption);
         var metrics = recording.Finish();
-        found = WithFreshOutages(found, metrics);
+        found = WithKeptOutages(WithFreshOutages(found, metrics), metrics);
         found = app?.AddTo(found, metrics.Outages, metrics.ProxyPauses) ?? found;
         view.Phase("check");
         using var history = _disk.Try(() => HistoryReader.Read(directory.HistoryPath));
@@ -82,6 +82,20 @@ internal sealed class RunSession(
         {
             FreshWrites = found.FreshWrites! with { Outages = outages },
             Notes = [.. found.Notes, $"{Units.Count(count, "error")} over new connections: {error}"],
+        };
+    }
+
+    private static RunFindings WithKeptOutages(RunFindings found, RunMetrics metrics)
+    {
+        if (found.KeptLog?.Outages(metrics.Pauses) is not [_, ..] outages)
+        {
+            return found;
+        }
+
+        string[] notes = found.KeptLog.UsualRefusal is { } why ? [$"the kept connection's writes were refused: {why}"] : [];
+        return found with
+        {
+            KeptWrites = found.KeptWrites! with { Outages = outages }, Notes = [.. found.Notes, .. notes],
         };
     }
 

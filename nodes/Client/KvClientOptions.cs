@@ -68,7 +68,7 @@ public sealed record KvClientOptions
     /// <summary>The size of an external store's connection pool, or null for the client's default.</summary>
     public int? MaxConnections { get; init; }
 
-    /// <summary>True if an external store's client sends only one write, over a connection of its own.</summary>
+    /// <summary>True if an external store's client only writes, over one connection that it never replaces.</summary>
     public bool IsSingleUse { get; init; }
 
     /// <summary>The maximum number of outstanding operations.</summary>

@@ -8,7 +8,7 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class PhaseValues
 {
-    private const string Hidden = "a pause of the harness or its relay hid a part of an outage";
+    private const string Hidden = "a pause of the harness or its relay may have hidden an outage, or a part of one";
 
     public static MetricValue Latency(
         Summary run, string phase, string thing, Func<string, bool> isAbout, LatencyPoint point)
@@ -65,7 +65,7 @@ internal static class PhaseValues
 
         var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
         long hidden = nanos(down) == 0 ? 0 : run.Outages?.Sum(outage => outage.HiddenNs) ?? 0;
-        return LowerBound(value, nanos(down) + hidden, Hidden);
+        return LowerBound(value, nanos(down) + Math.Max(hidden, run.LongestBlindNs ?? 0), Hidden);
     }
 
     public static MetricValue WorstOutage(Summary run)
@@ -76,20 +76,25 @@ internal static class PhaseValues
         }
 
         long longest = outages.Select(outage => outage.LengthNs).Append(run.Failovers?.WorstWritesDownNs ?? 0).Max();
-        List<FreshOutage> refusals = OutageCauses.OfNewConnections(run);
-        long refused = refusals.Select(outage => outage.LengthNs).DefaultIfEmpty().Max();
-        bool haveEnded = outages.All(outage => outage.HasEnded) && refusals.TrueForAll(outage => outage.HasEnded);
-        string words = refused > longest ? "the longest outage of new connections" : "the longest outage";
-        var value = new MetricValue(Math.Max(longest, refused), words);
-        if (!haveEnded)
+        List<SideOutage> fresh = OutageCauses.BeyondLoad(run.FreshWrites, run);
+        List<SideOutage> beside = [.. fresh, .. OutageCauses.BeyondLoad(run.KeptWrites, run)];
+        var value = new MetricValue(longest, "the longest outage");
+        if (beside.MaxBy(outage => outage.LengthNs) is { } worst && worst.LengthNs > longest)
+        {
+            string whose = fresh.Contains(worst) ? "new connections" : "a kept connection";
+            value = new MetricValue(worst.LengthNs, "the longest outage of " + whose);
+        }
+
+        if (outages.Any(outage => !outage.HasEnded) || beside.Exists(outage => !outage.HasEnded))
         {
             return LowerBound(value, double.PositiveInfinity, "an outage lasted until the end of the run");
         }
 
         IEnumerable<long> possible =
         [
+            run.LongestBlindNs ?? 0,
             .. outages.Select(outage => outage.LengthNs + outage.HiddenNs),
-            .. refusals.Select(outage => outage.LengthNs + outage.HiddenNs),
+            .. beside.Select(outage => outage.LengthNs + outage.HiddenNs),
             .. (run.Failovers?.Completed ?? []).Select(
                 failover => (failover.WritesDownNs ?? 0) + failover.Outages.Sum(i => outages[i].HiddenNs)),
         ];

@@ -21,6 +21,7 @@ internal static class RolesChart
     private static readonly Fill Primary = new("primary", Tone.Green, 0.55);
     private static readonly Fill Replica = new("replica", Tone.Sky, 0.25);
     private static readonly Fill Rival = new("split brain", Tone.Vermilion, 0.7);
+    private static readonly Fill HarmlessRival = Rival with { Name = "two primaries" };
     private static readonly Fill WritesDown = new("writes down", Tone.Purple, 0.55);
     private static readonly Fill Lost = new("acknowledged, then lost", Tone.Ink, 0.75);
     private static readonly Fill HarnessLost = Lost with { Name = "harness's lost writes" };
@@ -178,6 +179,7 @@ internal static class RolesChart
         List<Period> splits = Period.Union((findings.Run.Summary.SplitBrains ?? [])
             .Where(split => split.Nodes.Contains(node)).Select(split => new Period(split.StartNs, split.EndNs)));
         IReadOnlyList<RoleSpan> spans = roles.Of(node);
+        Fill rival = findings.Run.Summary.HasSplitBrain ? Rival : HarmlessRival;
         List<Band> bands = [];
         foreach ((int i, RoleSpan span) in spans.Index())
         {
@@ -186,7 +188,7 @@ internal static class RolesChart
             foreach (Period split in own)
             {
                 Add(rest with { Until = split.From }, Primary);
-                Add(split, Rival);
+                Add(split, rival);
                 rest = rest with { From = split.Until };
             }
 
@@ -203,7 +205,7 @@ internal static class RolesChart
             }
             else if (time.Length > 0)
             {
-                bands.Add(new Band(row, time, fill, fill == Rival ? Primary.Name : fill.Name));
+                bands.Add(new Band(row, time, fill, fill == rival ? Primary.Name : fill.Name));
             }
         }
     }

@@ -6,7 +6,7 @@ namespace Testbed.Reports;
 /// <summary>Values derived from a run. They are computed once so that text, charts and HTML agree.</summary>
 internal sealed class Findings
 {
-    private const double AfterHealSeconds = OutageCauses.AfterHealNanos / 1e9;
+    private const double AfterHealSeconds = Incident.AfterHealNanos / 1e9;
 
     private const double AroundDisturbanceSeconds = DisturbanceRule.MarginNanos / 1e9;
 

@@ -30,7 +30,7 @@ internal static class OutsideStops
 
     /// <summary>Any node may go down at a fault: a proxy with its server, or a replica to follow a successor.</summary>
     private static bool MayExplain(FaultRow fault, OutsideStop stop) => fault.RequestedNs < stop.Period.Until
-        && fault.AppliedNs is not null && !(fault.HealedNs + OutageCauses.AfterHealNanos < stop.Period.From);
+        && fault.AppliedNs is not null && !(fault.HealedNs + Incident.AfterHealNanos < stop.Period.From);
 
     /// <summary>A node that is merely silent may be busy, so only a refusal begins a stop.</summary>
     private static IEnumerable<OutsideStop> Stops(NodeRow[] samples)

@@ -150,6 +150,11 @@ internal sealed record GateCoverage(
             yield return PlainAnswer.List([.. series.Unanswered.Select(metric => metric.Label)]) + " (too many operations failed)";
         }
 
+        foreach (Threshold unjudged in series.Thresholds.ExceptBy(series.Limits.Select(each => each.Limit), each => each.Text))
+        {
+            yield return $"the limit \"{unjudged.Text}\", which no run could judge";
+        }
+
         if (off.Length > 0)
         {
             yield return $"{Words(off)} (switched off)";

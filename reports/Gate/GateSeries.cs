@@ -48,10 +48,11 @@ public sealed class GateSeries(double margin)
         HasIncompleteResources = Model?.IncompleteResources is not null,
     };
 
-    /// <summary>The thresholds, each with the number of candidate runs that missed it.</summary>
+    /// <summary>The thresholds, each with the candidate's runs that judged it and that missed it.</summary>
     public IReadOnlyList<GateThreshold> Limits =>
     [
         .. from finding in Kept.SelectMany(attempt => attempt.Candidate.Summary.Limits)
+           where finding.IsMet is not null
            group finding by finding.Limit into same
            select new GateThreshold(same.Key, same.Count(finding => finding.IsMet == false), same.Count())
            {

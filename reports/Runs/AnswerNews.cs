@@ -16,6 +16,7 @@ internal static class AnswerNews
         {
             string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
             place += summary.FreshWrites?.Lost == lost ? ", but only over new connections" : "";
+            place += summary.KeptWrites?.Lost == lost ? ", but only by a client that stayed connected" : "";
             string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write")
                 + " lost" + whose + place;
             yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
@@ -50,10 +51,6 @@ internal static class AnswerNews
             if (summary.FinalState is { Leadership: Leadership.TooManyPrimaries })
             {
                 text += " so far, but a primary that steps down will discard those that only it has";
-            }
-            else if (summary.SplitBrains is [_, ..])
-            {
-                text += ", but other clients may have lost theirs in the split brain";
             }
 
             yield return new News(NewsRank.Aftermath, text);

@@ -178,8 +178,9 @@ internal static partial class AppNews
     private static Failover? FailoverOf(AppRecovery recovery, Findings findings) =>
         findings.Series?.Attempts.FirstOrDefault(each => recovery.FaultIds.Contains(each.FaultId));
 
-    private static string DatabaseDown(AppRecovery recovery, Findings findings) =>
-        Units.Nanos(FailoverOf(recovery, findings)?.WritesDownNs ?? recovery.DatabaseDownNs);
+    /// <summary>Returns the figure by which the application was judged, or without an outage the longest wait.</summary>
+    private static string DatabaseDown(AppRecovery recovery, Findings findings) => Units.Nanos(
+        recovery.DatabaseDownNs > 0 ? recovery.DatabaseDownNs : FailoverOf(recovery, findings)?.WritesDownNs ?? 0);
 
     private static string Incident(AppRecovery recovery, Findings findings)
     {

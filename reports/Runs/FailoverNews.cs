@@ -41,7 +41,7 @@ internal static class FailoverNews
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
 
         // Losses directly follow the split brain that caused them.
-        bool precedesLosses = findings.LostWrites > 0 && findings.Run.Summary.SplitBrains is null;
+        bool precedesLosses = findings.LostWrites > 0 && !findings.Run.Summary.HasSplitBrain;
         yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
     }
 
@@ -126,7 +126,7 @@ internal static class FailoverNews
     }
 
     // After a split brain, no sentence has named the failovers yet.
-    private static string NameOf(int index, Summary run) => index < Ordinals.Length && run.SplitBrains is null
+    private static string NameOf(int index, Summary run) => index < Ordinals.Length && !run.HasSplitBrain
         ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
 
     private static string Takeover(Failover failover, RunData run) =>

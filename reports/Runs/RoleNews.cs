@@ -6,13 +6,13 @@ namespace Testbed.Reports;
 internal static class RoleNews
 {
     public static bool IsAlarming(Summary summary) =>
-        summary.SplitBrains is [_, ..] || summary.FinalState is { NeedsAttention: true };
+        summary.HasSplitBrain || summary.FinalState is { NeedsAttention: true };
 
     public static IEnumerable<News> Of(Findings findings)
     {
         RunData run = findings.Run;
         IEnumerable<string> alarms = run.Summary.FinalState is { } state ? LeftBehind(state, run) : [];
-        if (run.Summary.SplitBrains is [_, ..] splits)
+        if (run.Summary.SplitBrains?.Where(split => split.DidHarm).ToList() is [_, ..] splits)
         {
             alarms = alarms.Append(Describe(splits, run));
         }
@@ -22,7 +22,7 @@ internal static class RoleNews
             where failover.LateSuccessor is not null
             let delay = Units.Nanos(failover.LateTakeoverNs - failover.StartNs)
             select new News(NewsRank.Outage, $"{FailoverNews.Names([failover.LateSuccessor!], run)} took over late, after {delay}");
-        return alarms.Select(text => new News(NewsRank.Alarm, text)).Concat(late.Take(1)).Concat(KeptConnection(run));
+        return alarms.Select(text => new News(NewsRank.Alarm, text)).Concat(late.Take(1)).Concat(Rivals(run));
     }
 
     private static IEnumerable<string> LeftBehind(FinalState state, RunData run)
@@ -49,12 +49,9 @@ internal static class RoleNews
         }
     }
 
-    private static SplitBrain Worst(IReadOnlyList<SplitBrain> splits) =>
-        splits.MaxBy(split => (split.BothAcceptedWrites || split.AcknowledgedNs is not null, split.LengthNs))!;
-
-    private static string Describe(IReadOnlyList<SplitBrain> splits, RunData run)
+    private static string Describe(List<SplitBrain> splits, RunData run)
     {
-        SplitBrain worst = Worst(splits);
+        SplitBrain worst = splits.MaxBy(split => split.LengthNs)!;
         string lead = splits.Count == 1 ? "Split brain:" : $"Split brain, {Units.Count(splits.Count)} times: at worst,";
         bool goesOn = run.Summary.FinalState is { } state && worst == splits[^1]
             && worst.Nodes.All(state.Primaries.Contains);
@@ -63,20 +60,18 @@ internal static class RoleNews
         {
             { Deposed: { } node, AcknowledgedNs: long nanos } =>
                 $", and for {Units.Nanos(nanos)} {NodeNames.Short(run, node)} acknowledged writes that it later dropped",
-            { BothAcceptedWrites: true } => ", and both accepted writes",
-            _ => "",
+            _ => ", and both accepted writes",
         };
         return $"{lead} {FailoverNews.Names(worst.Nodes, run)} were both primary for {length}{writes}";
     }
 
-    /// <summary>The run's client may leave a deposed primary much sooner than an application's driver does.</summary>
-    private static IEnumerable<News> KeptConnection(RunData run)
+    /// <summary>Reports two primaries that did no harm to the run's own writes.</summary>
+    private static IEnumerable<News> Rivals(RunData run)
     {
-        if (run.Summary.SplitBrains is [_, ..] splits && Worst(splits) is { Deposed: { } node } worst
-            && worst.ExposedNs - (worst.AcknowledgedNs ?? 0) >= SplitBrains.MinLengthNanos)
+        if (!run.Summary.HasSplitBrain && run.Summary.SplitBrains?.MaxBy(split => split.LengthNs) is { } longest)
         {
-            yield return new News(NewsRank.Aftermath, $"A client that stays connected to {NodeNames.Short(run, node)} "
-                + $"would lose {Units.Nanos(worst.ExposedNs)} of writes");
+            yield return new News(NewsRank.Aftermath, $"{FailoverNews.Names(longest.Nodes, run)} were both primary for "
+                + $"{Units.Nanos(longest.LengthNs)}, which harmed none of the run's writes");
         }
     }
 }

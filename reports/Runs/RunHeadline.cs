@@ -51,7 +51,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         SiteNews.Of,
         FaultNews.Injected,
         OutageNews.Of,
-        FreshNews.Of,
+        ConnectionNews.Of,
         FaultNews.Cost,
         StopNews.Of,
         AppNews.Of,
@@ -151,7 +151,7 @@ internal sealed record RunHeadline(string Answer, string? Reason)
         }
 
         HashSet<News> answers = [.. Answers(findings)];
-        answers.UnionWith(FreshNews.Of(findings));
+        answers.UnionWith(ConnectionNews.Of(findings));
         int last = news.FindLastIndex(each => each.Rank == NewsRank.Alarm || answers.Contains(each));
         int count = Math.Max(1, last + 1);
         while (count > 1 && Join(sentences[..count]).Length > MaxLeadChars)

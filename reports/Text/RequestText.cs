@@ -34,6 +34,11 @@ internal static class RequestText
             line += $", and {Units.Count(fresh.Requests)} more over new connections";
         }
 
+        if (run.KeptWrites is { } kept)
+        {
+            line += $", and {Units.Count(kept.Requests)} more over a kept connection";
+        }
+
         if (Sum(run, each => each.Shed) is > 0 and long shed)
         {
             line += $"; {Units.Count(shed)} shed before an attempt";
@@ -46,7 +51,7 @@ internal static class RequestText
 
         if (run.ClientCounters.TryGetValue(ClientCounterNames.NewConnections, out long connections))
         {
-            connections += run.FreshWrites?.Connections ?? 0;
+            connections += (run.FreshWrites?.Connections ?? 0) + (run.KeptWrites?.Connections ?? 0);
             line += $"; {Units.Count(connections, "new connection")}";
         }
 

@@ -1,8 +1,5 @@
 namespace Testbed.Results;
 
-/// <summary>A fault, from its start until the cluster was complete again.</summary>
-public sealed record AppIncident(int FaultId, Period Time);
-
 /// <summary>Relates the outages of the user's application to the faults, and to the database's outages.</summary>
 public static class AppJudge
 {
@@ -10,22 +7,19 @@ public static class AppJudge
     public const long LaterNanos = Outage.CalmNanos;
 
     /// <param name="calls">See <see cref="AppLog"/>.</param>
+    /// <param name="stalls">See <see cref="AppLog"/>.</param>
     /// <param name="plansFaults">True if the run was meant to have faults, even if it made none.</param>
     public static AppMetrics Of(
-        string request, IReadOnlyList<AppCall> calls, int rate, long endNanos, IReadOnlyList<AppIncident> faults,
-        IReadOnlyList<Outage> database, bool plansFaults)
+        string request, IReadOnlyList<AppCall> calls, int rate, long endNanos, IReadOnlyList<FaultTimes> faults,
+        IReadOnlyList<Outage> database, bool plansFaults, List<Period>? stalls = null)
     {
-        List<Part> causes =
-        [
-            .. faults.Select(fault => new Part(fault.Time) { FaultId = fault.FaultId }),
-            .. database.Select(outage => new Part(TimeOf(outage)) { Database = outage }),
-        ];
-        var calmUntil = causes.Where(part => part.Database is not { IsStall: true })
-            .Min(part => (long?)part.Time.From) ?? endNanos;
-        var log = new AppLog(calls, calmUntil, endNanos, rate);
-        var own = OutagesOf(log, database, [.. causes.Select(part => part.Time.From)]);
-        var effects = own.Select(outage => new Part(new Period(outage.StartNs, outage.EndNs)) { App = outage });
-        var episodes = Episodes(causes.Concat(effects), log.SlowNanos);
+        List<long> starts = [.. faults.Select(fault => fault.StartNs)];
+        var calmUntil = starts.Concat(database.Where(outage => !outage.IsStall).Select(outage => outage.StartNs))
+            .Append(endNanos).Min();
+        var log = new AppLog(calls, calmUntil, endNanos, rate, stalls);
+        var own = OutagesOf(log, database, [.. starts, .. database.Select(outage => outage.StartNs)]);
+        var incidents = Incident.Group(faults, database, own, log.SlowNanos)
+            .Where(each => each.Faults.Count + each.AppOutages.Count > 0 || each.Outages.Any(outage => !outage.IsStall));
 
         var health = log.Health;
         if (health is AppHealth.Partial or AppHealth.Down && plansFaults && (faults.Count == 0 || WasFailingBefore()))
@@ -43,7 +37,7 @@ public static class AppJudge
             gaps.Add(new Period(log.LastJudgedNanos, endNanos));
         }
 
-        var recoveries = episodes.Select(parts => Describe(parts, log, gaps, IsOpen(parts) ? health : null));
+        var recoveries = incidents.Select(each => Describe(each, log, gaps, IsOpen(each) ? health : null));
         return new AppMetrics(request, health, endNanos, [.. recoveries])
         {
             RequestsPerSecond = rate,
@@ -56,26 +50,25 @@ public static class AppJudge
 
         bool WasFailingBefore()
         {
-            var before = faults.Min(fault => fault.Time.From) - log.SlowNanos;
+            var before = starts.Min() - log.SlowNanos;
             return own[^1].StartNs < before && calls.Where(call => call.SentNanos < before).ToList() is [_, ..] early
-                && new AppLog(early, calmUntil, before, rate).Health is not (AppHealth.Steady or AppHealth.Serving);
+                && new AppLog(early, calmUntil, before, rate, stalls).Health
+                    is not (AppHealth.Steady or AppHealth.Serving);
         }
 
         // The application cannot be blamed until it has had the time to notice that the database is back.
         bool IsTooRecent(Outage outage) => !outage.IsStall
             && (!outage.HasEnded || outage.EndNs + ServiceRules.RecoveryNanos - LaterNanos > endNanos);
 
-        bool IsOpen(List<Part> parts) => parts.Exists(part => part.App?.EndNs >= endNanos);
+        bool IsOpen(Incident incident) => incident.AppOutages.Any(outage => outage.EndNs >= endNanos);
     }
-
-    private static Period TimeOf(Outage outage) => new(outage.StartNs, outage.EndNs);
 
     private static List<AppOutage> OutagesOf(AppLog log, IReadOnlyList<Outage> database, List<long> causeStarts)
     {
         // A brief stall while the database serves is the application's ordinary latency.
-        var down = Period.Union(database.Select(TimeOf));
+        var down = Period.Union(database.Select(outage => outage.Time));
         var found = log.Outages()
-            .Where(each => !each.IsStall || each.LengthNs >= log.SlowNanos || TimeOf(each).Among(down).Any())
+            .Where(each => !each.IsStall || each.LengthNs >= log.SlowNanos || each.Time.Among(down).Any())
             .Select(each => new AppOutage(each.StartNs, each.EndNs, each.IsPartial)).ToList();
         if (log.Health is AppHealth.Partial or AppHealth.Down)
         {
@@ -102,38 +95,14 @@ public static class AppJudge
         return joined;
     }
 
-    /// <summary>
-    /// Groups the parts. A fault begins a new group unless something is still down, and an outage does so if all has
-    /// been calm for a while.
-    /// </summary>
-    /// <param name="leadNanos">An outage may begin this long before its fault, with a request in flight.</param>
-    private static List<List<Part>> Episodes(IEnumerable<Part> parts, long leadNanos)
-    {
-        List<List<Part>> episodes = [];
-        foreach (var next in parts.OrderBy(part => part.Time.From + (part.FaultId is null ? leadNanos : 0)))
-        {
-            var margin = next.FaultId is null ? OutageCauses.AfterHealNanos : 0;
-            if (episodes is [.., var last] && last.Exists(part => part.Time.Until + margin > next.Time.From))
-            {
-                last.Add(next);
-            }
-            else
-            {
-                episodes.Add([next]);
-            }
-        }
-
-        return episodes.FindAll(episode => episode.Exists(part => part.Database is not { IsStall: true }));
-    }
-
     /// <param name="health">The application's state at the end, or null if its outages had ended by then.</param>
-    private static AppRecovery Describe(List<Part> parts, AppLog log, List<Period> gaps, AppHealth? health)
+    private static AppRecovery Describe(Incident incident, AppLog log, List<Period> gaps, AppHealth? health)
     {
-        var outages = parts.Select(part => part.App).OfType<AppOutage>().ToList();
-        var database = parts.Select(part => part.Database).OfType<Outage>().ToList();
+        var (_, faults, database, outages) = incident;
         var down = outages.Sum(outage => outage.EndNs - outage.StartNs);
         var databaseDown = database.Sum(outage => outage.WriteNs > 0 ? outage.WriteTotalNs : outage.LengthNs);
-        var wasSeen = database.TrueForAll(outage => outage.HasEnded) && !parts.Exists(IsUnseen);
+        var times = database.Select(each => each.Time).Concat(outages.Select(each => new Period(each.StartNs, each.EndNs)));
+        var wasSeen = database.All(outage => outage.HasEnded) && !times.Any(IsUnseen);
         var outcome = health switch
         {
             AppHealth.Down => AppOutcome.NotBack,
@@ -142,20 +111,9 @@ public static class AppJudge
             _ => down - databaseDown > LaterNanos ? AppOutcome.Later : AppOutcome.WithDatabase,
         };
         var failed = outages.Sum(each => log.FailedIn(new Period(each.StartNs - log.IntervalNanos, each.EndNs)));
-        int[] faultIds = [.. parts.Select(part => part.FaultId).OfType<int>()];
-        return new AppRecovery(parts[0].Time.From, faultIds, outcome, down, databaseDown, failed, outages);
+        int[] faultIds = [.. faults.Select(fault => fault.Id)];
+        return new AppRecovery(incident.StartNs, faultIds, outcome, down, databaseDown, failed, outages);
 
-        bool IsUnseen(Part part) =>
-            part.FaultId is null && (part.Time with { Until = part.Time.Until + LaterNanos }).Among(gaps).Any();
-    }
-
-    /// <summary>A fault, an outage of the database, or one of the application.</summary>
-    private sealed record Part(Period Time)
-    {
-        public int? FaultId { get; init; }
-
-        public Outage? Database { get; init; }
-
-        public AppOutage? App { get; init; }
+        bool IsUnseen(Period time) => (time with { Until = time.Until + LaterNanos }).Among(gaps).Any();
     }
 }

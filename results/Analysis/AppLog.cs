@@ -38,6 +38,8 @@ public sealed class AppLog
     private const double MaxChance = 0.01;
 
     private readonly long _usualNanos;
+    private readonly List<Period> _stalls;
+    private readonly List<AppCall> _ended;
     private readonly List<AppCall> _baseline;
     private readonly List<AppCall> _judged;
     private readonly List<AppCall> _recent;
@@ -46,8 +48,11 @@ public sealed class AppLog
     /// <param name="calls">The requests in the order of sending, from the time when the application served.</param>
     /// <param name="calmUntilNanos">The time of the first fault or outage of the database.</param>
     /// <param name="rate">The requests per second.</param>
-    public AppLog(IReadOnlyList<AppCall> calls, long calmUntilNanos, long nowNanos, int rate)
+    /// <param name="stalls">The periods in which the harness's relay carried nothing, disjoint and in order.</param>
+    public AppLog(
+        IReadOnlyList<AppCall> calls, long calmUntilNanos, long nowNanos, int rate, List<Period>? stalls = null)
     {
+        _stalls = stalls ?? [];
         IntervalNanos = 1_000_000_000 / rate;
         Within = new Period(calls[0].SentNanos, nowNanos);
         var baselineEnd = Math.Min(Within.From + BaselineNanos, calmUntilNanos);
@@ -55,7 +60,10 @@ public sealed class AppLog
             .Select(call => call.TookNanos).Order().ToList();
         _usualNanos = usual.ElementAtOrDefault(usual.Count / 2);
         SlowNanos = Math.Max(Outage.CalmNanos, 3 * usual.ElementAtOrDefault(usual.Count * 9 / 10));
-        _judged = [.. Judged(calls)];
+        _ended = [.. Judged(calls)];
+
+        // The application's health is judged without the requests that a stall may have failed or delayed.
+        _judged = _ended.FindAll(call => !new Period(call.SentNanos, call.SentNanos + call.TookNanos).Among(_stalls).Any());
         _baseline = [.. _judged.TakeWhile(call => call.SentNanos + call.TookNanos < baselineEnd)];
 
         var recentFrom = nowNanos - Math.Max(ServiceRules.RecoveryNanos, 2 * SlowNanos);
@@ -113,31 +121,14 @@ public sealed class AppLog
         }
     }
 
-    /// <summary>The periods without a judged request, in which the harness paused or was refused.</summary>
-    public List<Period> Gaps => Period.Union(
-        from pair in _judged.Zip(_judged.Skip(1))
+    /// <summary>The periods in which the harness paused, was refused, or its relay stalled.</summary>
+    public List<Period> Gaps => Period.Union(_stalls.Concat(
+        from pair in _ended.Zip(_ended.Skip(1))
         where pair.Second.SentNanos - pair.First.SentNanos > 5 * IntervalNanos
         let answered = pair.Second.IsOk && pair.Second.TookNanos < SlowNanos ? pair.Second.TookNanos : 0
-        select new Period(pair.First.SentNanos + IntervalNanos, pair.Second.SentNanos + answered));
+        select new Period(pair.First.SentNanos + IntervalNanos, pair.Second.SentNanos + answered)));
 
     private int Affected => _recent.Count(call => !call.IsOk || call.TookNanos >= SlowNanos);
-
-    /// <summary>
-    /// Leaves out the requests whose wait or failure a stall of the harness's own way explains. The first one stays,
-    /// since it dates the log.
-    /// </summary>
-    /// <param name="stalls">The periods of the stalls, disjoint and in order.</param>
-    public static List<AppCall> WithoutStalled(IReadOnlyList<AppCall> calls, List<Period> stalls, long endNanos)
-    {
-        return [.. calls.Take(1), .. calls.Skip(1).Where(call => !IsExplained(call))];
-
-        bool IsExplained(AppCall call)
-        {
-            var until = call.Reply == AppReply.Pending ? endNanos : call.SentNanos + call.TookNanos;
-            var time = new Period(call.SentNanos, until);
-            return time.Among(stalls).Any() && 2 * time.CoveredBy(stalls) >= time.Length;
-        }
-    }
 
     public long FailedIn(Period period) => SentIn(period).Count(call => !call.IsOk);
 
@@ -145,7 +136,7 @@ public sealed class AppLog
     public IEnumerable<Outage> Outages()
     {
         var log = new ServiceLog();
-        foreach (var call in _judged)
+        foreach (var call in _ended)
         {
             // A request is affected only from when its answer was due, or a slow application's outage would begin
             // too early.
@@ -155,8 +146,7 @@ public sealed class AppLog
             log.Add(outcome, call.SentNanos + delay, call.TookNanos - delay, isUsual: call.TookNanos < SlowNanos / 3);
         }
 
-        return new OutageFinder(new ServiceLog(), log, Gaps, Within, isClosedLoop: false).Find()
-            .Select(found => found.Outage).Where(outage => !outage.IsPartial || IsUnusual(outage));
+        return OutageFinder.Find(log, Gaps, Within).Where(outage => !outage.IsPartial || IsUnusual(outage));
 
         bool IsUnusual(Outage outage)
         {

@@ -60,11 +60,11 @@ public static class FailoverAnalysis
         return failover with { LateSuccessor = late?.Node, LateTakeoverNs = late?.FirstNs };
     }
 
-    /// <summary>Gives a failover the outages that its fault caused, or that began before it was over.</summary>
+    /// <summary>Gives a failover the outages that its fault caused.</summary>
     public static Failover WithOutages(Failover failover, Summary run)
     {
         var own = (run.Outages ?? []).Index()
-            .Where(each => each.Item.WriteNs > 0 && BelongsTo(each.Item))
+            .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
 
         // Where faults overlap, a further outage may be the work of another one.
@@ -75,9 +75,6 @@ public static class FailoverAnalysis
             Outages = [.. own.Select(each => each.Index)],
             WritesDownNs = own.Count > 0 ? WritesDown([.. own.Select(each => each.Item)], failover.TakeoverNs) : wait,
         };
-
-        bool BelongsTo(Outage outage) => outage.FaultIds.Contains(failover.FaultId)
-            || (outage.StartNs > failover.StartNs && outage.StartNs < failover.RejoinedNs);
     }
 
     /// <summary>

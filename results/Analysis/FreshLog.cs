@@ -2,13 +2,9 @@ using Testbed.Operations;
 
 namespace Testbed.Results;
 
-/// <summary>One write over a new connection.</summary>
-/// <param name="Error">The reason why it failed, or null if it was acknowledged.</param>
-public sealed record FreshWrite(long SentNanos, long TookNanos, string? Error);
-
 /// <summary>The measured writes over new connections, in the order of sending.</summary>
 /// <param name="Addresses">The number of addresses among which the writes take turns.</param>
-public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
+public sealed record FreshLog(IReadOnlyList<SideWrite> Writes, int Addresses)
 {
     /// <summary>The most frequent error, with its count.</summary>
     public KeyValuePair<string, int> UsualError =>
@@ -16,7 +12,7 @@ public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
 
     /// <summary>Finds the outages by the rules for the load's.</summary>
     /// <param name="pauses">The periods in which the harness could not see the store, disjoint and in order.</param>
-    public List<FreshOutage> Outages(List<Period> pauses)
+    public List<SideOutage> Outages(List<Period> pauses)
     {
         var failures = Failures();
         if (failures.Count == 0)
@@ -35,17 +31,16 @@ public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
         foreach (var write in Writes.Where(write => write.Error is null))
         {
             log.Add(Outcome.Ok, write.SentNanos, write.TookNanos, isUsual: true);
-            until = Math.Max(until, write.SentNanos + write.TookNanos);
+            until = Math.Max(until, write.EndNanos);
         }
 
         // The finder ignores events at the very ends of its period.
         var within = new Period(Writes[0].SentNanos - 1, until + 1);
         var outages =
-            from found in new OutageFinder(new ServiceLog(), log, pauses, within, isClosedLoop: false).Find()
-            let outage = found.Outage
+            from outage in OutageFinder.Find(log, pauses, within)
             let end = outage.EndNs - outage.UnobservedNs
             where end - outage.StartNs >= Outage.CalmNanos
-            select new FreshOutage(outage.StartNs, end, outage.Failed, outage.HasEnded) { HiddenNs = outage.HiddenNs };
+            select new SideOutage(outage.StartNs, end, outage.Failed, outage.HasEnded) { HiddenNs = outage.HiddenNs };
         return [.. outages];
     }
 
@@ -53,7 +48,7 @@ public sealed record FreshLog(IReadOnlyList<FreshWrite> Writes, int Addresses)
     /// Returns the failures that say something about the store. Replicas always fail, also behind a balancer, so a
     /// streak counts only if it includes each address twice and lasts for a while.
     /// </summary>
-    private List<FreshWrite> Failures()
+    private List<SideWrite> Failures()
     {
         // The members of a streak all have the same number of successes before them.
         var streaks =

@@ -2,35 +2,17 @@ using Testbed.Checker;
 
 namespace Testbed.Results;
 
-/// <summary>Relates outages to the faults and the lost writes of their run.</summary>
+/// <summary>Relates outages to each other, and to the lost writes of their run.</summary>
 public static class OutageCauses
 {
-    /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
-    public const long AfterHealNanos = 5_000_000_000;
-
     private const int FewestNearLosses = 5;
 
-    /// <summary>
-    /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed
-    /// last, provided that this was shortly before.
-    /// </summary>
-    public static IReadOnlyList<int> FaultIds(Outage outage, IReadOnlyList<FaultRow> faults)
+    /// <summary>Returns the outages of writes beside the load that the load's own outages do not account for.</summary>
+    public static List<SideOutage> BeyondLoad(SideWriteMetrics? writes, Summary run)
     {
-        var near = faults
-            .Where(fault => fault.AppliedNs < outage.EndNs && !(fault.HealedNs + AfterHealNanos < outage.StartNs))
-            .ToList();
-        var active = near.FindAll(fault => !(fault.HealedNs < outage.StartNs));
-        var causes = active.Count > 0 ? active : near.OrderBy(fault => fault.HealedNs).TakeLast(1);
-        return [.. causes.Select(fault => fault.Id)];
-    }
-
-    /// <summary>Returns the outages of new connections that the load's own outages do not account for.</summary>
-    public static List<FreshOutage> OfNewConnections(Summary run)
-    {
-        var known = Period.Union(
-            (run.Outages ?? []).Where(each => each.WriteNs > 0).Select(each => new Period(each.StartNs, each.EndNs)));
-        return [.. (run.FreshWrites?.Outages ?? []).Where(
-            each => each.LengthNs - new Period(each.StartNs, each.EndNs).CoveredBy(known) >= Outage.CalmNanos)];
+        var known = Period.Union((run.Outages ?? []).Where(each => each.WriteNs > 0).Select(each => each.Time));
+        return [.. (writes?.Outages ?? []).Where(
+            each => each.LengthNs - each.Time.CoveredBy(known) >= Outage.CalmNanos)];
     }
 
     /// <summary>
@@ -44,7 +26,7 @@ public static class OutageCauses
     {
         var dated = losses.Select(loss => new Loss(new Period(loss.Key.FromNanos, loss.Key.UntilNanos), loss.Value))
             .OrderByDescending(loss => loss.Period.From).ToList();
-        var down = outages.Select(outage => new Period(outage.StartNs, outage.EndNs)).ToList();
+        var down = outages.Select(outage => outage.Time).ToList();
         var byFirstSuspect = dated.ToLookup(loss => loss.Period.Among(down).Cast<Period?>().FirstOrDefault());
 
         // A loss without any outage proves another cause, which may also explain the losses that overlap it.

@@ -24,6 +24,10 @@ internal sealed class OutageFinder(
     /// <summary>This many unaffected requests on each side show that an outage is not part of a longer one.</summary>
     private const int CalmRequests = 100;
 
+    /// <summary>Finds the outages in the log of one kind of request that is sent at a fixed rate.</summary>
+    public static IEnumerable<Outage> Find(ServiceLog log, List<Period> pauses, Period within) =>
+        new OutageFinder(new ServiceLog(), log, pauses, within, isClosedLoop: false).Find().Select(each => each.Outage);
+
     public List<FoundOutage> Find()
     {
         List<FoundOutage> outages = [];

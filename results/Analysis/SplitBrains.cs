@@ -75,8 +75,8 @@ public static class SplitBrains
     }
 
     /// <summary>
-    /// Adds the times for which the deposed primary acknowledged writes that it later dropped, and for which it would
-    /// have. These begin before the split brain if the node was cut off before it was replaced.
+    /// Adds the times for which the deposed primary acknowledged writes that it later dropped, and for which it was
+    /// deposed. These begin before the split brain if the node was cut off before it was replaced.
     /// </summary>
     /// <param name="anomalies">The windows in which lost writes were acknowledged.</param>
     public static SplitBrain WithHarm(
@@ -117,6 +117,18 @@ public static class SplitBrains
             AcknowledgedNs = dropped?.Length,
             ExposedNs = rules.CommitsAlone ? end - Math.Max(from, since) : null,
         };
+    }
+
+    /// <summary>
+    /// Returns true if the old primary only kept its title: it refused or held the writes of a kept connection
+    /// throughout, as during a safe handover.
+    /// </summary>
+    public static bool WasFenced(SplitBrain split, SideWriteMetrics? kept)
+    {
+        var time = new Period(split.StartNs, split.EndNs);
+        var blocked = Period.Union((kept?.Outages ?? []).Select(outage => outage.Time));
+        var covered = time.CoveredBy(blocked);
+        return !split.DidHarm && covered > 0 && time.Length - covered < MinLengthNanos;
     }
 
     private static RoleSpan? Demotion(SplitBrain split, RoleTimeline roles) => split.Nodes.SelectMany(roles.Of)

@@ -56,9 +56,13 @@ public sealed record SplitBrain(
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? AcknowledgedNs { get; init; }
 
-    /// <summary>For how long it would have acknowledged such writes. Null if it may have refused them.</summary>
+    /// <summary>For how long that node was a deposed primary. Null if its writes need other nodes.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? ExposedNs { get; init; }
+
+    /// <summary>True if the run's own writes show harm. Otherwise two nodes only claimed the role.</summary>
+    [JsonIgnore]
+    public bool DidHarm => BothAcceptedWrites || AcknowledgedNs is not null;
 }
 
 /// <summary>The number of a store's primaries. The names are stored, so never rename one.</summary>

@@ -129,7 +129,15 @@ public sealed record Summary
 
     /// <summary>Null if the run did not write over new connections.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public FreshWriteMetrics? FreshWrites { get; init; }
+    public SideWriteMetrics? FreshWrites { get; init; }
+
+    /// <summary>The longest time in which the relay to Pods carried nothing, and so may have hidden an outage.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? LongestBlindNs { get; init; }
+
+    /// <summary>Null if the run kept no connection beside its load.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public SideWriteMetrics? KeptWrites { get; init; }
 
     /// <summary>
     /// The reason why the CPU and memory figures may omit part of the store or its client. Null if they are complete.
@@ -213,6 +221,10 @@ public sealed record Summary
     /// <summary>The periods with two primaries. Null if none was found, and in runs before 0.9.0.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SplitBrain>? SplitBrains { get; init; }
+
+    /// <summary>True if two primaries did harm.</summary>
+    [JsonIgnore]
+    public bool HasSplitBrain => SplitBrains?.Any(split => split.DidHarm) == true;
 
     /// <summary>Null unless the run injected faults into a user's store.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -49,6 +49,11 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>The addresses at which the run also writes over new connections. The planner chooses them.</summary>
     public IReadOnlyList<string> FreshAddresses { get; init; } = [];
 
+    /// <summary>True if the run also writes over one connection that it keeps until the server ends it.</summary>
+    public bool KeepsConnection { get; init; }
+
+    public bool HasSideWrites => FreshAddresses.Count > 0 || KeepsConnection;
+
     /// <summary>The lines that say which nodes and defaults were found. They are shown before the run, too.</summary>
     public IReadOnlyList<string> NodeNotes { get; init; } = [];
 

@@ -71,7 +71,7 @@ internal static class FaultEffects
         List<Period> notable = [.. stalls.Where(stall => stall.Length >= RunMetrics.NotablePauseNanos)];
         foreach (var record in faults.Where(record => record.TookEffect))
         {
-            var until = record.HealedNanos + OutageCauses.AfterHealNanos ?? long.MaxValue;
+            var until = record.HealedNanos + Incident.AfterHealNanos ?? long.MaxValue;
             if (new Period(record.AppliedNanos!.Value, until).CoveredBy(notable) is > 0 and var hidden)
             {
                 var detail = string.Create(CultureInfo.InvariantCulture,

@@ -43,8 +43,8 @@ internal sealed class DataSetRemover(DataSetStore store, KeyFormat keys, IRunVie
                 var inserts = new DataSetRemover(store, set.KeysOf(writer), view);
                 var last = await inserts.FindEndAsync(first, long.MaxValue, cancel);
                 await inserts.DeleteAsync(first, last, cancel);
-                last = await inserts.FindEndAsync(FreshWriter.FirstKey, long.MaxValue, cancel);
-                await inserts.DeleteAsync(FreshWriter.FirstKey, last, cancel);
+                last = await inserts.FindEndAsync(SideWrites.FirstKey, long.MaxValue, cancel);
+                await inserts.DeleteAsync(SideWrites.FirstKey, last, cancel);
             }
         }
 

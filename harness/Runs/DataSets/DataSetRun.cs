@@ -86,8 +86,8 @@ internal sealed class DataSetRun(
 
     private async Task SignOffAsync(RunFindings found, IRunView view)
     {
-        var fresh = found.FreshWrites?.Attempted ?? 0;
-        var history = found.History?.Operations.Where(each => fresh == 0 || each.Key < FreshWriter.FirstKey);
+        var beside = (found.FreshWrites?.Attempted ?? 0) + (found.KeptWrites?.Attempted ?? 0);
+        var history = found.History?.Operations.Where(each => beside == 0 || each.Key < SideWrites.FirstKey);
         var writes = OwnWrites.Of(history ?? [], records);
         var isWhole = found.History is { Truncated: false }
             && found.Causes.All(cause => cause.Kind != CauseKind.GeneratorFailed);
@@ -104,7 +104,7 @@ internal sealed class DataSetRun(
         if (isWhole && store.CanDelete)
         {
             await remover.DeleteAsync(records, writes.InsertsEnd, CancellationToken.None);
-            await remover.DeleteAsync(FreshWriter.FirstKey, FreshWriter.FirstKey + fresh, CancellationToken.None);
+            await remover.DeleteAsync(SideWrites.FirstKey, SideWrites.FirstKey + beside, CancellationToken.None);
             ended = ended with { InsertsFrom = null };
         }
 

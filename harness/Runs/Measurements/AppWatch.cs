@@ -167,11 +167,8 @@ internal sealed class AppWatch : IAsyncDisposable
             return found;
         }
 
-        var faults =
-            from row in found.FaultRows ?? []
-            where row.AppliedNs < end
-            let rejoined = found.Failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
-            select new AppIncident(row.Id, new Period(row.RequestedNs, Math.Max(row.HealedNs ?? end, rejoined ?? 0)));
+        var rows = (found.FaultRows ?? []).Where(row => row.AppliedNs < end);
+        var faults = FaultTimes.AllOf(rows, found.Failovers);
         var request = _plan.Script.Describe(_plan.Script.Probe);
         var all = _prober.Calls();
         var neverStored = _readBack?.NeverStored(_prober.SpotChecks()) ?? [];
@@ -183,8 +180,7 @@ internal sealed class AppWatch : IAsyncDisposable
             };
         }
 
-        var calls = AppLog.WithoutStalled(all[first..], [.. stalls], end);
-        var app = AppJudge.Of(request, calls, _prober.Rate, end, [.. faults], database, _run.HasFaults) with
+        var app = AppJudge.Of(request, all[first..], _prober.Rate, end, faults, database, _run.HasFaults, [.. stalls]) with
         {
             OnlyReads = _plan.Script.OnlyReads, Losses = _readBack?.Losses(all, neverStored.Count),
             KnowsOnlyStatus = _success.KnowsOnlyStatus && _readBack is null,

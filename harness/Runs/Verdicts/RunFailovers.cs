@@ -51,7 +51,9 @@ internal static class RunFailovers
 
         var cuts = (found.FaultRows ?? []).Where(row => row.Kind == FaultKinds.Partition.Name);
         var anomalies = found.Check!.Anomalies;
-        return [.. splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))];
+        var open = splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))
+            .Where(split => !SplitBrains.WasFenced(split, found.KeptWrites)).ToList();
+        return open.Count == 0 ? null : open;
     }
 
     /// <summary>

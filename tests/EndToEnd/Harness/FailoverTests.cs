@@ -67,6 +67,27 @@ public sealed class FailoverTests : IDisposable
         Assert.Equal(summary.LostWrites, summary.FreshWrites.Lost);
     }
 
+    [Theory]
+    [InlineData("config set min-replicas-to-write 9", "config set min-replicas-to-write 0", true)]
+    [InlineData("client pause 60000 write", "client unpause", false)]
+    public async Task A_kept_connection_stays_with_a_primary_that_refuses_or_holds_its_writes(
+        string inject, string undo, bool isRefused)
+    {
+        var description = Path.Combine(_files.Root, "fence.json");
+        await File.WriteAllTextAsync(description, $$"""
+            { "like": "redis", "faults": { "fence": {
+              "inject": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{inject}}"],
+              "undo": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{undo}}"], "away": false } } }
+            """, TestContext.Current.CancellationToken);
+
+        var summary = await RunAsync(
+            "--system", description, "--workload", "set", "--duration", "8s", "--fault", "fence:n0@2s for 3s");
+
+        var outage = summary.KeptWrites!.Outages!.MaxBy(each => each.LengthNs)!;
+        Assert.Equal((isRefused, true), (outage.Failed > 0, outage.HasEnded));
+        Assert.InRange(summary.KeptWrites.Connections, 0, 1);
+    }
+
     [Fact]
     public async Task A_Raft_leader_that_is_cut_off_is_replaced_without_a_split_brain()
     {

@@ -32,12 +32,18 @@ public sealed class RespFaultTests
         [Delivery.Unreachable, Delivery.Refused],
         Enum.GetValues<Delivery>().Where(end => RespFault.Of(end).NothingDone));
 
-    [Fact]
-    public void The_sentinel_with_the_latest_failover_is_followed_however_many_disagree()
+    [Theory]
+    [InlineData("0a 1b 0a 0a", "0a", "1b")]
+    [InlineData("1a 1b", "1b", "1b")]
+    [InlineData("0a", "1b", "0a")]
+    [InlineData("", "1b", "1b")]
+    public void The_latest_failover_that_a_sentinel_upholds_is_followed_however_many_disagree(
+        string upheld, string current, string expected)
     {
-        var (former, next) =
-            (new Sentinels.Opinion(0, new DnsEndPoint("a", 1)), new Sentinels.Opinion(1, new DnsEndPoint("a", 2)));
-        Sentinels.Opinion[] heard = [former, next, former, former, former with { Epoch = 1 }];
-        Assert.Equal(next, heard.Aggregate((Sentinels.Opinion?)null, Sentinels.Newest));
+        var opinions = upheld.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse);
+
+        Assert.Equal(Parse(expected), Sentinels.Choose(Parse(current), opinions));
+
+        static Sentinels.Opinion Parse(string text) => new(text[0] - '0', new DnsEndPoint(text[1..], 1));
     }
 }

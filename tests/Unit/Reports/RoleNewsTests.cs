@@ -18,7 +18,7 @@ public sealed class RoleNewsTests
     {
         var run = Run(summary => summary with
         {
-            Verdict = verdict, VerdictReason = "its reason", SplitBrains = [Split],
+            Verdict = verdict, VerdictReason = "its reason", SplitBrains = [Split with { BothAcceptedWrites = true }],
             FinalState = new(Leadership.TooManyPrimaries, ["n0", "n1"], ["n2"], []),
         });
 
@@ -26,7 +26,7 @@ public sealed class RoleNewsTests
 
         Assert.StartsWith(
             "The run leaves two primaries: db0 and db1. The run leaves the container db2 down. "
-            + "Split brain: db0 and db1 were both primary for at least 3.00 s.", headline.Answer, StringComparison.Ordinal);
+            + "Split brain: db0 and db1 were both primary for at least 3.00 s,", headline.Answer, StringComparison.Ordinal);
         Assert.Contains("its reason", headline.Answer + headline.Reason, StringComparison.Ordinal);
     }
 
@@ -34,25 +34,23 @@ public sealed class RoleNewsTests
     public void Of_several_split_brains_the_one_with_proven_writes_is_described()
     {
         var proven = Split with { Nodes = ["n1", "n2"], LengthNs = Second, BothAcceptedWrites = true };
-        var run = Run(summary => summary with { SplitBrains = [Split, proven] });
+        var run = Run(summary => summary with { SplitBrains = [Split, proven, proven] });
 
         Assert.Equal(
             "Split brain, 2 times: at worst, db1 and db2 were both primary for 1.00 s, and both accepted writes",
             Assert.Single(RoleNews.Of(new Findings(run))).Text);
     }
 
-    [Fact]
-    public void The_time_of_two_primaries_is_told_apart_from_that_of_dropped_writes_and_of_a_kept_connection()
+    [Theory]
+    [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s, and for 1.00 s db0 acknowledged writes that it later dropped")]
+    [InlineData(null, "db0 and db1 were both primary for 3.00 s, which harmed none of the run's writes")]
+    public void Two_primaries_are_an_alarm_only_if_they_did_harm(long? droppedNanos, string sentence)
     {
-        var split = Split with { Deposed = "n0", AcknowledgedNs = Second, ExposedNs = 4 * Second };
+        var split = Split with { Deposed = "n0", AcknowledgedNs = droppedNanos, ExposedNs = 4 * Second };
         var findings = new Findings(Run(summary => summary with { SplitBrains = [split] }));
 
-        Assert.Equal(
-            [
-                "Split brain: db0 and db1 were both primary for 3.00 s, and for 1.00 s db0 acknowledged writes that it later dropped",
-                "A client that stays connected to db0 would lose 4.00 s of writes",
-            ],
-            RoleNews.Of(findings).Select(news => news.Text));
+        Assert.Equal(sentence, Assert.Single(RoleNews.Of(findings)).Text);
+        Assert.Equal(droppedNanos is not null, RoleNews.IsAlarming(findings.Run.Summary));
     }
 
     [Fact]
@@ -72,15 +70,18 @@ public sealed class RoleNewsTests
     public void A_store_that_is_left_as_it_was_is_no_news() => Assert.Empty(RoleNews.Of(new Findings(
         Run(summary => summary with { FinalState = new(Leadership.Normal, ["n1"], [], []) }))));
 
-    [Fact]
-    public void The_bands_show_each_role_and_the_split_brain_without_gaps()
+    [Theory]
+    [InlineData(true, "split brain")]
+    [InlineData(false, "two primaries")]
+    public void The_bands_show_each_role_and_the_split_brain_without_gaps(bool didHarm, string name)
     {
-        var findings = new Findings(Run(summary => summary with { SplitBrains = [Split], Phases = [new("steady", 0, 7 * Second)] }));
+        var split = Split with { BothAcceptedWrites = didHarm };
+        var findings = new Findings(Run(summary => summary with { SplitBrains = [split], Phases = [new("steady", 0, 7 * Second)] }));
 
         var boxes = RolesChart.Bands(findings, new TimeFrame(findings))!.Marks.OfType<BoxMark>();
 
         Assert.Equal(
-            ["primary 0-1", "down 1-2", "split brain 2-5", "primary 5-6", "replica 6-7"],
+            ["primary 0-1", "down 1-2", name + " 2-5", "primary 5-6", "replica 6-7"],
             boxes.Where(box => box.Y2 > 0).Select(box => FormattableString.Invariant($"{box.Name} {box.X1}-{box.X2}")));
     }
 

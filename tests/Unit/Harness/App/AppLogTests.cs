@@ -27,4 +27,24 @@ public sealed class AppLogTests
         Assert.InRange(outage.StartNs, Start, Start + IntervalNanos);
         Assert.InRange(outage.EndNs, until, until + IntervalNanos);
     }
+
+    /// <summary>The requests that are sent from second 10 to second 16 fail.</summary>
+    [Theory]
+    [InlineData(9_900, 16_100, 0, AppOutcome.WithDatabase)]
+    [InlineData(13_000, 16_100, 3, AppOutcome.Unknown)]
+    [InlineData(2_000, 4_000, 6, AppOutcome.Later)]
+    public void A_stall_of_the_relay_excuses_only_the_time_that_it_covers(
+        long fromMillis, long untilMillis, int seconds, AppOutcome outcome)
+    {
+        const long Second = 1000 * Milli;
+        var calls = Enumerable.Range(0, 600).Select(i => new AppCall(
+            i * IntervalNanos, 5 * Milli, i is >= 200 and < 320 ? AppReply.Failed : AppReply.Ok));
+        FaultTimes fault = new(1, 10 * Second, 16 * Second, RejoinedNs: null);
+        List<Period> stalls = [new(fromMillis * Milli, untilMillis * Milli)];
+
+        var app = AppJudge.Of("GET /", [.. calls], 20, 30 * Second, [fault], [], plansFaults: true, stalls);
+
+        var recovery = Assert.Single(app.Recoveries);
+        Assert.Equal((seconds, outcome), (Math.Round(recovery.DownNs / 1e9), recovery.Outcome));
+    }
 }

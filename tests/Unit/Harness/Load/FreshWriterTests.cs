@@ -5,6 +5,7 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Load.Workloads;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Planning;
+using Testbed.Harness.Runs;
 using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
@@ -95,7 +96,7 @@ public sealed class FreshWriterTests
     [InlineData("pooler:1", 1, "a:1", "")]
     public void New_connections_go_only_to_addresses_that_may_lead_to_several_servers(
         string addresses, int? members, string? containers, string expected) =>
-        Assert.Equal(expected, string.Join(' ', FreshPlan.Indirect(addresses.Split(), members, containers?.Split())));
+        Assert.Equal(expected, string.Join(' ', SideWritePlan.Indirect(addresses.Split(), members, containers?.Split())));
 
     [Theory]
     [InlineData(1)]
@@ -125,8 +126,10 @@ public sealed class FreshWriterTests
         {
             Strategy = "store", Nodes = [.. Enumerable.Repeat("proxy:1", addresses)], Seed = 1,
         };
-        var writer = new FreshWriter(spec, options, MaxConnections, _ => connect(), e => _sink.Take([e], []), clock);
-        await writer.RunAsync(clock.DelayUntilAsync(10_000_000_000, CancellationToken.None), 0, load.Engine.Written);
+        var writes = new SideWrites(spec, e => _sink.Take([e], []), clock);
+        var writer = new FreshWriter(writes, options, MaxConnections, _ => connect(), clock);
+        await new SideLoad(writes, writer, Kept: null)
+            .RunAsync(clock.DelayUntilAsync(10_000_000_000, CancellationToken.None), 0, load.Engine.Written);
         await load.ReadAllAsync(null, CancellationToken.None);
         return writer;
     });

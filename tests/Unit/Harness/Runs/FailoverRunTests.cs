@@ -59,7 +59,7 @@ public sealed class FailoverRunTests : IDisposable
 
     [Theory]
     [InlineData(Leadership.TooManyPrimaries, "was lost so far, but a primary")]
-    [InlineData(Leadership.Normal, "was lost, but other clients may have")]
+    [InlineData(Leadership.Normal, "was lost. n0 and n1 were both primary")]
     public void After_a_split_brain_the_absence_of_lost_writes_is_qualified(Leadership left, string words)
     {
         var run = Run("--failovers=1");
@@ -172,13 +172,41 @@ public sealed class FailoverRunTests : IDisposable
     {
         var run = Run("--failovers=1");
         var start = run.Summary.Outages![0].StartNs;
-        var refusal = new FreshOutage(start, start + (long)(seconds * Second), 9, HasEnded: true);
-        var summary = run.Summary with { FreshWrites = new FreshWriteMetrics(99, 90, 99, 99) { Outages = [refusal] } };
+        var refusal = new SideOutage(start, start + (long)(seconds * Second), 9, HasEnded: true);
+        var summary = run.Summary with { FreshWrites = new SideWriteMetrics(99, 90, 99, 99) { Outages = [refusal] } };
 
         var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Lead;
 
         Assert.Equal(isOwnOutage, lead.Contains("New connections failed for about 20.0 s", StringComparison.Ordinal));
         Assert.Equal(isOwnOutage, PhaseValues.WorstOutage(summary).Value > 10 * Second);
+    }
+
+    [Theory]
+    [InlineData(0, "was left waiting for about 20.0 s")]
+    [InlineData(9, "had its writes refused for about 20.0 s")]
+    public void A_kept_connection_that_is_down_beyond_the_loads_outage_is_in_the_first_line_and_the_threshold(
+        long refused, string words)
+    {
+        var run = Run("--failovers=1");
+        var start = run.Summary.Outages![0].StartNs;
+        var outage = new SideOutage(start, start + (20 * Second), refused, HasEnded: true);
+        var summary = run.Summary with { KeptWrites = new SideWriteMetrics(99, 90, 99, 1) { Outages = [outage] } };
+
+        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+
+        Assert.Contains(words, headline.Lead, StringComparison.Ordinal);
+        Assert.Equal(20 * Second, PhaseValues.WorstOutage(summary).Value);
+    }
+
+    [Theory]
+    [InlineData(3, true)]
+    [InlineData(7, null)]
+    public void No_limit_is_met_if_a_stall_of_the_relay_could_hide_a_longer_outage(long stallSeconds, bool? isMet)
+    {
+        var run = Run("--failovers=1");
+        var summary = run.Summary with { LongestBlindNs = stallSeconds * Second };
+
+        Assert.Equal(isMet, Assert.Single(ThresholdCheck.Judge(summary, [Threshold.Of("outage", "<", 5 * Second, "5s")]).Limits).IsMet);
     }
 
     [Fact]

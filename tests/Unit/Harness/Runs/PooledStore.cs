@@ -12,7 +12,7 @@ namespace Testbed.Tests.Unit.Runs;
 /// incident's times count from <see cref="Begin"/>. A request that times out has no effect.
 /// Outside incidents a write takes 3 ms. A read takes 2 ms before the first incident, and 5 ms afterwards.
 /// </summary>
-internal sealed class PooledStore(MemoryClient data, Incident[] incidents, int poolSize, TimeProvider time)
+internal sealed class PooledStore(MemoryClient data, ModelIncident[] incidents, int poolSize, TimeProvider time)
     : IDisposable
 {
     private const double QuickSeconds = 0.002;
@@ -55,7 +55,7 @@ internal sealed class PooledStore(MemoryClient data, Incident[] incidents, int p
 
     public void Dispose() => _pool?.Dispose();
 
-    private async Task ForgetAsync(Incident incident)
+    private async Task ForgetAsync(ModelIncident incident)
     {
         await Task.Delay(TimeSpan.FromSeconds(incident.From - incident.Forgets), time);
         var kept = data.Records.ToList();

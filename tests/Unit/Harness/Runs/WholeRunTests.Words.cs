@@ -20,15 +20,15 @@ public sealed partial class WholeRunTests
 
     private static readonly Gen<int> PoolSizes = AnyOf(4, 16, 256);
 
-    private static readonly Gen<Incident> ShortWaits =
-        Seconds(0.3, 0.7).Select(length => new Incident(3, 3 + length) { Manner = Manner.Wait });
+    private static readonly Gen<ModelIncident> ShortWaits =
+        Seconds(0.3, 0.7).Select(length => new ModelIncident(3, 3 + length) { Manner = Manner.Wait });
 
-    private static readonly Gen<Incident> SlowPeriods =
-        Seconds(0.2, 0.98).Select(latency => new Incident(2, 6) { Share = 0, Latency = latency });
+    private static readonly Gen<ModelIncident> SlowPeriods =
+        Seconds(0.2, 0.98).Select(latency => new ModelIncident(2, 6) { Share = 0, Latency = latency });
 
-    private static readonly Gen<Incident> Failures = Gen.Select(
+    private static readonly Gen<ModelIncident> Failures = Gen.Select(
         Seconds(1.3, 3), AnyOf(Manner.Refuse, Manner.Wait),
-        (length, manner) => new Incident(3, 3 + length) { Manner = manner });
+        (length, manner) => new ModelIncident(3, 3 + length) { Manner = manner });
 
     [Fact]
     public void A_store_that_answers_every_request_within_the_timeout_is_never_called_down() =>
@@ -48,7 +48,7 @@ public sealed partial class WholeRunTests
     public void An_outage_has_its_true_length_everywhere_and_a_stall_beside_it_does_not_count() =>
         Gen.Select(Failures, Gen.Bool, PoolSizes).Sample((failure, hasStall, poolSize) =>
         {
-            var stall = new Incident(7, hasStall ? 7.4 : 7) { Manner = Manner.Wait };
+            var stall = new ModelIncident(7, hasStall ? 7.4 : 7) { Manner = Manner.Wait };
 
             var told = Tell([failure, stall], poolSize);
 
@@ -68,7 +68,7 @@ public sealed partial class WholeRunTests
     public void Lost_writes_precede_the_outage_and_no_line_denies_or_exaggerates_them()
     {
         var incidents = Gen.Select(
-            Gen.OneOf(Failures, ShortWaits, AnyOf(new Incident(3, 3))), Seconds(0.3, 2),
+            Gen.OneOf(Failures, ShortWaits, AnyOf(new ModelIncident(3, 3))), Seconds(0.3, 2),
             (incident, seconds) => incident with { Forgets = seconds });
         Gen.Select(incidents, AnyOf(10, 50, 500), Gen.Bool).Sample((incident, records, isLinearizable) =>
         {
@@ -111,7 +111,7 @@ public sealed partial class WholeRunTests
             ? long.Parse(match.Groups[1].Value, NumberStyles.AllowThousands, CultureInfo.InvariantCulture) : 0;
 
     /// <summary>Makes a run, and checks that all forms of its summary have the same headline.</summary>
-    private static Told Tell(Incident[] incidents, int poolSize, int records = Records, bool isLinearizable = true)
+    private static Told Tell(ModelIncident[] incidents, int poolSize, int records = Records, bool isLinearizable = true)
     {
         using var test = new WholeRunTests();
         using var store = new PooledStore(test._store.Data, incidents, poolSize, test._time);

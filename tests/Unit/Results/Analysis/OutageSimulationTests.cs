@@ -26,22 +26,22 @@ public sealed class OutageSimulationTests
     private static readonly Gen<double> Start = Unit.Select(x => 4.95 + (2 * x));
     private static readonly Gen<Manner> AnyManner = Gen.Int[0, 2].Select(i => (Manner)i);
 
-    private static readonly Gen<Incident> Total = Gen.Select(Start, Between(0.1, 6), AnyManner,
-        (from, length, manner) => new Incident(from - (length / 3), from + (2 * length / 3)) { Manner = manner });
+    private static readonly Gen<ModelIncident> Total = Gen.Select(Start, Between(0.1, 6), AnyManner,
+        (from, length, manner) => new ModelIncident(from - (length / 3), from + (2 * length / 3)) { Manner = manner });
 
-    private static readonly Gen<Incident> Partial = Gen.Select(Start, Between(2, 6), AnyManner, Between(0.1, 0.5),
-        (from, length, manner, share) => new Incident(from, from + length) { Manner = manner, Share = share });
+    private static readonly Gen<ModelIncident> Partial = Gen.Select(Start, Between(2, 6), AnyManner, Between(0.1, 0.5),
+        (from, length, manner, share) => new ModelIncident(from, from + length) { Manner = manner, Share = share });
 
-    private static readonly Gen<Incident> Series = Gen.Select(Start, Between(0.2, 0.9), Between(0.01, 0.3),
-        (from, stall, gap) => new Incident(from, from + (Math.Floor(7 / (stall + gap)) * (stall + gap)) - gap)
+    private static readonly Gen<ModelIncident> Series = Gen.Select(Start, Between(0.2, 0.9), Between(0.01, 0.3),
+        (from, stall, gap) => new ModelIncident(from, from + (Math.Floor(7 / (stall + gap)) * (stall + gap)) - gap)
         {
             Manner = Manner.Wait, Stall = stall, Gap = gap,
         });
 
-    private static readonly Gen<Incident> Slow = Gen.Select(Start, Between(0.02, 0.35),
-        (from, latency) => new Incident(from, from + 7) { Share = 0, Latency = latency });
+    private static readonly Gen<ModelIncident> Slow = Gen.Select(Start, Between(0.02, 0.35),
+        (from, latency) => new ModelIncident(from, from + 7) { Share = 0, Latency = latency });
 
-    private static readonly Gen<Incident[]> Incidents = InSlots(Gen.OneOf(Total, Total, Partial, Series, Slow));
+    private static readonly Gen<ModelIncident[]> Incidents = InSlots(Gen.OneOf(Total, Total, Partial, Series, Slow));
 
     [Fact]
     public void A_healthy_store_has_no_outage_and_no_downtime_even_if_it_is_slow_for_a_while() =>
@@ -127,7 +127,7 @@ public sealed class OutageSimulationTests
     {
         var crash = Gen.Select(Total, Between(0.05, 5), (outage, seconds) => outage with { Forgets = seconds });
         var withoutOutage = Gen.Select(Start, Between(0.05, 30),
-            (from, seconds) => new Incident(from, from) { Share = 0, Forgets = seconds });
+            (from, seconds) => new ModelIncident(from, from) { Share = 0, Forgets = seconds });
         Gen.Select(Loads(300), InSlots(Gen.OneOf(Total, crash, withoutOutage), slot: 9)).Sample((load, incidents) =>
         {
             var run = new Run(load, incidents);
@@ -144,7 +144,7 @@ public sealed class OutageSimulationTests
             .Sample((rate, latency, manner, forgets, seed) =>
             {
                 var load = new SimulatedLoad(IsClosed: false, rate, latency, ReadShare: 0.5, Keys: 20_000, seed);
-                var run = new Run(load, [new Incident(10, 13) { Manner = manner, Forgets = forgets }]);
+                var run = new Run(load, [new ModelIncident(10, 13) { Manner = manner, Forgets = forgets }]);
 
                 Assert.Equal(Assert.Single(run.WithLosses(out var lost)).LostWrites, lost);
                 Assert.NotEqual(0, lost);
@@ -158,15 +158,15 @@ public sealed class OutageSimulationTests
         (isClosed, rate, latency, isReadMostly, keys, seed) =>
             new SimulatedLoad(isClosed, rate, latency, isReadMostly ? 0.95 : 0.5, (int)keys, seed));
 
-    private static Gen<Incident[]> InSlots(Gen<Incident> incident, double slot = Slot) => Gen.Select(incident, incident,
-        (first, second) => (Incident[])[first, second with { From = second.From + slot, Until = second.Until + slot }]);
+    private static Gen<ModelIncident[]> InSlots(Gen<ModelIncident> incident, double slot = Slot) => Gen.Select(incident, incident,
+        (first, second) => (ModelIncident[])[first, second with { From = second.From + slot, Until = second.Until + slot }]);
 
     private sealed class Run
     {
         private readonly SimulatedLoad _load;
-        private readonly Incident[] _incidents;
+        private readonly ModelIncident[] _incidents;
 
-        public Run(SimulatedLoad load, Incident[] incidents, double strayShare = 0)
+        public Run(SimulatedLoad load, ModelIncident[] incidents, double strayShare = 0)
         {
             _load = load;
             _incidents = incidents;
@@ -187,7 +187,7 @@ public sealed class OutageSimulationTests
 
         public DowntimeMetrics Downtime { get; }
 
-        public Incident IncidentOf(Outage outage) => _incidents.Last(
+        public ModelIncident IncidentOf(Outage outage) => _incidents.Last(
             incident => incident == _incidents[0] || outage.StartNs >= Nanos(incident.From - 1));
 
         /// <summary>Returns true if the request was sent within the outage's upper bound, give or take.</summary>
@@ -199,7 +199,7 @@ public sealed class OutageSimulationTests
         }
 
         /// <summary>Returns true if enough requests meet the incident for the analysis to promise a result.</summary>
-        public bool IsNoticeable(Incident incident)
+        public bool IsNoticeable(ModelIncident incident)
         {
             var reads = _load.UsualRate * _load.ReadShare;
             var length = (incident.Stall ?? incident.Length) - (8 * _load.UsualLatency);
@@ -215,7 +215,7 @@ public sealed class OutageSimulationTests
         }
 
         /// <summary>Returns true if a closed loop got no read past a partial outage between its timeouts.</summary>
-        public bool IsStuckThroughout(Incident incident)
+        public bool IsStuckThroughout(ModelIncident incident)
         {
             var failed = Requests.FindAll(request => request.Met == incident && request.Outcome != Outcome.Ok);
             return _load.IsClosed && incident.Share < 1 && !Requests.Exists(request =>
@@ -224,7 +224,7 @@ public sealed class OutageSimulationTests
         }
 
         /// <summary>Returns the time until the next request at each end, plus the time that requests travel.</summary>
-        public double Resolution(Incident incident)
+        public double Resolution(ModelIncident incident)
         {
             if (incident.Share < 1)
             {

@@ -26,7 +26,7 @@ internal sealed record SimulatedLoad(bool IsClosed, double Rate, double Latency,
 }
 
 /// <summary>The truth about one incident. Times are in seconds.</summary>
-internal sealed record Incident(double From, double Until)
+internal sealed record ModelIncident(double From, double Until)
 {
     public Manner Manner { get; init; }
 
@@ -68,10 +68,10 @@ internal sealed record Incident(double From, double Until)
 /// <param name="Served">The time at which the request took effect, or null if it never did.</param>
 /// <param name="Met">The incident that failed or held up the request.</param>
 internal sealed record SimulatedRequest(
-    bool IsRead, double Sent, double Ended, Outcome Outcome, double? Served = null, Incident? Met = null);
+    bool IsRead, double Sent, double Ended, Outcome Outcome, double? Served = null, ModelIncident? Met = null);
 
 /// <summary>A store in virtual time, whose incidents are known.</summary>
-internal sealed class SimulatedStore(SimulatedLoad load, Incident[] incidents)
+internal sealed class SimulatedStore(SimulatedLoad load, ModelIncident[] incidents)
 {
     private readonly Random _random = new(load.Seed);
 
@@ -79,7 +79,7 @@ internal sealed class SimulatedStore(SimulatedLoad load, Incident[] incidents)
     public double StrayShare { get; init; }
 
     /// <summary>The number of writes that each incident undid, once <see cref="History"/> has run.</summary>
-    public Dictionary<Incident, long> Undone { get; } = [];
+    public Dictionary<ModelIncident, long> Undone { get; } = [];
 
     public static long Nanos(double seconds) => (long)(seconds * 1e9);
 
@@ -105,7 +105,7 @@ internal sealed class SimulatedStore(SimulatedLoad load, Incident[] incidents)
     public List<HistoryOperation> History(List<SimulatedRequest> requests)
     {
         var versions = Enumerable.Range(0, load.Keys).Select(_ => new Stack<(double At, ulong Value)>()).ToArray();
-        var pending = new Queue<Incident>(incidents.Where(incident => incident.Forgets > 0));
+        var pending = new Queue<ModelIncident>(incidents.Where(incident => incident.Forgets > 0));
         List<HistoryOperation> history = [];
         foreach (var request in requests.Where(each => each.Served is not null).OrderBy(each => each.Served))
         {
@@ -139,7 +139,7 @@ internal sealed class SimulatedStore(SimulatedLoad load, Incident[] incidents)
         }
     }
 
-    private static long Forget(Stack<(double At, ulong Value)> versions, Incident incident)
+    private static long Forget(Stack<(double At, ulong Value)> versions, ModelIncident incident)
     {
         var before = versions.Count;
         while (versions.TryPeek(out var newest) && newest.At >= incident.From - incident.Forgets)

@@ -62,21 +62,6 @@ public sealed class RelayTests
         Assert.Equal(1, log.Breaks);
     }
 
-    [Fact]
-    public void A_stall_excuses_only_the_applications_requests_that_it_held_up()
-    {
-        AppCall[] calls =
-        [
-            new(0, Milli, AppReply.Ok), new(1100 * Milli, 900 * Milli, AppReply.Ok),
-            new(1200 * Milli, Milli, AppReply.Failed), new(1300 * Milli, 8000 * Milli, AppReply.Failed),
-            new(2100 * Milli, Milli, AppReply.Failed),
-        ];
-
-        var judged = AppLog.WithoutStalled(calls, [new Period(1000 * Milli, 2000 * Milli)], 10_000 * Milli);
-
-        Assert.Equal([calls[0], calls[3], calls[4]], judged);
-    }
-
     [Theory]
     [InlineData(2_000, 4_000, false)]
     [InlineData(9_000, 12_000, true)]

@@ -3,26 +3,28 @@ using System.Text.Json.Serialization;
 namespace Testbed.Results;
 
 /// <summary>
-/// The writes that each used a new connection. They are in the history and its check, but in no latency, and they have
-/// outages of their own.
+/// The writes beside the load, over new connections or over a kept one. They are in the history and its check, but in
+/// no latency, and they have outages of their own.
 /// </summary>
 /// <param name="Attempted">Includes the writes of the warm-up, and those that found no server.</param>
 /// <param name="Requests">The requests that they sent during the measurement.</param>
 /// <param name="Connections">The connections that they opened during the measurement.</param>
-public sealed record FreshWriteMetrics(long Attempted, long Acknowledged, long Requests, long Connections)
+public sealed record SideWriteMetrics(long Attempted, long Acknowledged, long Requests, long Connections)
 {
     /// <summary>Their part of <see cref="CheckMetrics.LostWrites"/>, or null if it is unknown.</summary>
     public long? Lost { get; init; }
 
-    /// <summary>The periods in which all of them failed, in order. Null if there were none.</summary>
+    /// <summary>The periods in which none of them succeeded, in order. Null if there were none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<FreshOutage>? Outages { get; init; }
+    public IReadOnlyList<SideOutage>? Outages { get; init; }
 }
 
-/// <summary>Consecutive writes over new connections that failed.</summary>
-/// <param name="EndNs">The start of the last one. A write that hangs says nothing about the time after that.</param>
+/// <summary>A period in which writes beside the load did not succeed.</summary>
+/// <param name="EndNs">For new connections, the start of the last such write. One that hangs says nothing about the
+/// time after that.</param>
+/// <param name="Failed">For a kept connection, the writes that the server refused. It is 0 if a write waited.</param>
 /// <param name="HasEnded">False if no later write succeeded.</param>
-public sealed record FreshOutage(long StartNs, long EndNs, long Failed, bool HasEnded)
+public sealed record SideOutage(long StartNs, long EndNs, long Failed, bool HasEnded)
 {
     /// <inheritdoc cref="Outage.HiddenNs"/>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
@@ -34,4 +36,7 @@ public sealed record FreshOutage(long StartNs, long EndNs, long Failed, bool Has
 
     [JsonIgnore]
     public long LengthNs => EndNs - StartNs;
+
+    [JsonIgnore]
+    public Period Time => new(StartNs, EndNs);
 }

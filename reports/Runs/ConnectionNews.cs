@@ -1,0 +1,31 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The headline's sentences about new and kept connections that fared worse than the load's.</summary>
+internal static class ConnectionNews
+{
+    public static IEnumerable<News> Of(Findings findings)
+    {
+        Summary run = findings.Run.Summary;
+        if (OutageCauses.BeyondLoad(run.KeptWrites, run) is [_, ..] held)
+        {
+            string fate = Longest(held).Failed > 0 ? "had its writes refused" : "was left waiting";
+            yield return new News(NewsRank.Outage, $"A client that stayed connected {fate} {Lengths(held)}");
+        }
+
+        if (OutageCauses.BeyondLoad(run.FreshWrites, run) is [_, ..] refused)
+        {
+            yield return new News(NewsRank.Outage, "New connections failed " + Lengths(refused));
+        }
+    }
+
+    private static SideOutage Longest(List<SideOutage> outages) => outages.MaxBy(outage => outage.LengthNs)!;
+
+    private static string Lengths(List<SideOutage> outages)
+    {
+        SideOutage longest = Longest(outages);
+        string length = (longest.IsLowerBound ? "at least " : "about ") + Units.Nanos(longest.LengthNs);
+        return outages.Count == 1 ? $"for {length}" : $"{Units.Count(outages.Count)} times, at worst for {length}";
+    }
+}
