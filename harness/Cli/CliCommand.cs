@@ -29,6 +29,12 @@ internal sealed class CliCommand : Command
     /// </summary>
     public IReadOnlyList<(string Usage, string Summary)> MostUsed { get; init; } = [];
 
+    /// <summary>The options that <c>--help</c> shows, by task. If empty, it shows all options.</summary>
+    public IReadOnlyList<(string Title, IReadOnlyList<Flag> Flags)> Tasks { get; init; } = [];
+
+    /// <summary>True if <c>--help</c> shows no more than <c>-h</c> does.</summary>
+    public bool HasOnlyShortHelp { get; init; }
+
     /// <summary>
     /// The name of another command whose help documents the shared options. Null if this command's help lists all of
     /// its options.

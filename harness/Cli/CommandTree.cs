@@ -24,12 +24,14 @@ internal static class CommandTree
     {
         [] or ["--help" or "-h" or "--version"] => RootOf(context, NamesOnly()),
         ["run", ..] => RootOf(context, [RunCommand.Create(context)]),
+        ["failover", ..] => RootOf(context, [RunCommand.Create(context), FailoverCommand.Create(context)]),
         _ => Create(context),
     };
 
     private static Command[] Commands(CliContext context) =>
     [
         RunCommand.Create(context),
+        FailoverCommand.Create(context),
         DataSetCommand.Create(context),
         RerunCommand.Create(context),
         ShrinkCommand.Create(context),
@@ -82,6 +84,11 @@ internal static class CommandTree
             help.Action = new WriteHelp(context);
         }
 
+        if (command is CliCommand { Tasks.Count: > 0 })
+        {
+            command.Add(new Option<bool>(HelpText.AllOption) { Hidden = true, Action = new WriteHelp(context) });
+        }
+
         foreach (var version in command.Options.OfType<VersionOption>())
         {
             version.Description = "Shows the version.";
@@ -100,7 +107,14 @@ internal static class CommandTree
         public override int Invoke(ParseResult parseResult)
         {
             var command = parseResult.CommandResult.Command;
-            var isFull = parseResult.Tokens.Any(token => token.Value == "--help");
+            var words = parseResult.Tokens.Select(token => token.Value).ToList();
+            if (words.Contains(HelpText.AllOption))
+            {
+                context.Out.Write(HelpText.All(command, context.Width));
+                return ExitCodes.Ok;
+            }
+
+            var isFull = words.Contains("--help");
             context.Out.Write(isFull ? HelpText.Of(command, context.Width) : HelpText.Short(command, context.Width));
             return ExitCodes.Ok;
         }

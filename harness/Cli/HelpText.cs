@@ -7,6 +7,8 @@ namespace Testbed.Harness.Cli;
 /// <summary>Formats help as plain text for terminals, pipes and the manual.</summary>
 internal static class HelpText
 {
+    public const string AllOption = "--help-all";
+
     private const int WidestText = 100;
     private const int NarrowestText = 50;
     private const int Gap = 2;
@@ -39,11 +41,45 @@ internal static class HelpText
                 .Select(o => (Names(o), FirstSentence(o.Description))));
         }
 
-        return text.Append("\nUse --help for all options and details.\n").ToString();
+        var more = command switch
+        {
+            CliCommand { HasOnlyShortHelp: true } => $"It also takes all options of 'harness run {AllOption}'.",
+            CliCommand { Tasks.Count: > 0 } => $"Use --help for more options, and {AllOption} for all.",
+            _ => "Use --help for all options and details.",
+        };
+        return text.Append('\n').Append(more).Append('\n').ToString();
     }
 
     /// <summary>Returns the text of <c>--help</c>, wrapped to the screen width but at most 100 columns.</summary>
     public static string Of(Command command, int screen = WidestText)
+    {
+        if (command is CliCommand { HasOnlyShortHelp: true })
+        {
+            return Short(command, screen);
+        }
+
+        if (command is not CliCommand { Tasks.Count: > 0 } large)
+        {
+            return All(command, screen);
+        }
+
+        var width = Math.Clamp(screen, NarrowestText, WidestText);
+        var text = new StringBuilder();
+        text.AppendJoin('\n', Wrap(command.Description ?? "", width)).Append('\n');
+        Opening(text, command, large.Examples);
+        foreach (var (title, flags) in large.Tasks)
+        {
+            var options = flags.Select(flag => command.Options.Single(option => option.Name == flag.Name));
+            Section(text, width, title, options.Select(option => (Names(option), Describe(option))));
+        }
+
+        var others = command.Options.Count(option => !option.Hidden) - large.Tasks.Sum(task => task.Flags.Count);
+        var rest = $"Use {AllOption} for {others} more options: built-in stores, containers, networks and tuning.";
+        return text.Append('\n').AppendJoin('\n', Wrap(rest, width)).Append('\n').ToString();
+    }
+
+    /// <summary>Returns the help with every option.</summary>
+    public static string All(Command command, int screen = WidestText)
     {
         var width = Math.Clamp(screen, NarrowestText, WidestText);
         var text = new StringBuilder();

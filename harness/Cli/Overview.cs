@@ -7,7 +7,7 @@ internal static class Overview
     [
         "harness run --system ecc --workload b --kill 2",
         "harness run --nodes postgres://user@host/db --clean-up",
-        "harness run --compose shop --failovers 3 --clean-up",
+        "harness failover --compose shop",
         "harness run --system raft --rate 1000..20000 --duration 60s",
         "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
         "harness compare --systems raft,ecc --kill 2",
@@ -19,6 +19,7 @@ internal static class Overview
         ("Test a store",
         [
             ("run", "Runs a workload, with or without faults, and checks every answer."),
+            ("failover", "Makes your database fail over, and reports downtime and lost writes."),
             ("load", "Fills a running store with records that many runs can share."),
             ("rerun", "Repeats an earlier run."),
             ("systems", "Lists the stores that the harness can start."),

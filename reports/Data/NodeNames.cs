@@ -10,8 +10,9 @@ internal static class NodeNames
     public static NodeContainer? ContainerOf(RunData run, string node) =>
         run.Manifest.Containers?.FirstOrDefault(each => each.Node == node);
 
-    /// <summary>Returns the service of a node's container, or else the node's own name.</summary>
-    public static string Short(RunData run, string node) => ContainerOf(run, node)?.Service ?? node;
+    /// <summary>Returns the name by which the user knows a node: its service, its address, or else its id.</summary>
+    public static string Short(RunData run, string node) =>
+        ContainerOf(run, node)?.Service ?? AddressOf(run, node) ?? node;
 
     /// <summary>Returns a name such as "n1 (db)".</summary>
     public static string Of(RunData run, string node) =>
@@ -36,8 +37,29 @@ internal static class NodeNames
     }
 
     /// <summary>Returns the faults with their targets named for a reader.</summary>
-    public static IReadOnlyList<FaultRow> Faults(RunData run) =>
-        [.. run.Faults.Select(fault => fault with { Node = Of(run, fault) })];
+    /// <param name="isBrief">True to leave out the id of a node that has a name.</param>
+    public static IReadOnlyList<FaultRow> Faults(RunData run, bool isBrief = false) =>
+        [.. run.Faults.Select(fault => fault with { Node = isBrief ? Brief(run, fault) : Of(run, fault) })];
+
+    private static string Brief(RunData run, FaultRow fault)
+    {
+        string name = Short(run, fault.Node);
+        if (name == fault.Node)
+        {
+            return Of(run, fault);
+        }
+
+        return RoleAt(run, fault) is { } role ? $"{name} ({role})" : name;
+    }
+
+    /// <summary>Returns the address of one of several running servers. A single address may lead to any node.</summary>
+    private static string? AddressOf(RunData run, string node)
+    {
+        string[] addresses = run.Manifest.Options.GetValueOrDefault("attach_to", "").Split(',');
+        bool areKnown = run.Manifest is { Attached: not null, Containers: null, Nodes: > 1 }
+            && addresses.Length == run.Manifest.Nodes;
+        return addresses.Where((_, index) => areKnown && node == FormattableString.Invariant($"n{index}")).FirstOrDefault();
+    }
 
     /// <summary>Names the two groups of a target after their sites, if both consist of whole sites.</summary>
     private static string WithSites(RunData run, string target)

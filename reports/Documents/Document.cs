@@ -10,8 +10,14 @@ internal sealed record Document(string Title, string Answer)
 {
     public string Subtitle { get; init; } = "";
 
-    /// <summary>The beginning of <see cref="Answer"/> that the page shows as its largest text. May be empty.</summary>
-    public string Lead { get; init; } = "";
+    /// <summary>True if <see cref="Answer"/> is short enough to be the page's largest text.</summary>
+    public bool IsAnswerLarge { get; init; }
+
+    /// <summary>A list of further results, shown directly after the conclusion.</summary>
+    public IReadOnlyList<string> Facts { get; init; } = [];
+
+    /// <summary>The steps that the reader should take, each an imperative clause.</summary>
+    public IReadOnlyList<string> Next { get; init; } = [];
 
     /// <summary>The uppercase verdict for the page's banner.</summary>
     public string Word { get; init; } = "";
@@ -25,10 +31,17 @@ internal sealed record Document(string Title, string Answer)
     /// <summary>True if every format must show <c>Word</c> before the conclusion.</summary>
     public bool NeedsWord { get; init; }
 
-    /// <summary>Additional sentences shown directly after the conclusion.</summary>
+    /// <summary>Additional sentences shown after the facts.</summary>
     public IReadOnlyList<string> Remarks { get; init; } = [];
 
     public IReadOnlyList<Block> Blocks { get; init; } = [];
+
+    /// <summary>The text between the conclusion and the blocks.</summary>
+    public Block[] Opening =>
+    [
+        new Paragraphs(Facts, ParagraphStyle.Bullets),
+        new Paragraphs([.. Next.Select(step => "Next: " + step), .. Remarks]),
+    ];
 
     /// <summary>Writes <c>index.html</c>, and its charts as PNG; returns the paths.</summary>
     public List<string> WritePage(string directory, ChartPainter? painter) =>

@@ -45,8 +45,8 @@ internal static class HtmlWriter
                 + $"<style>{Css}</style></head><body><main>\n"
             + Element("h1", document.Title) + Element("p", document.Subtitle, "muted")
             + $"<div class=\"verdict{look}\">{Element("b", document.Word)}"
-            + Element("p", document.Lead, "lead")
-            + Each(document.Remarks.Prepend(answer[document.Lead.Length..].TrimStart()), line => Element("p", line))
+            + (document.IsAnswerLarge ? Element("p", answer, "lead") : Element("p", answer))
+            + Each(Block.Shown(document.Opening, Media.Page), Write)
             + $"</div>\n{body}</main>"
             + (body.Contains(DataTag, StringComparison.Ordinal) ? $"<script>{Script}</script>" : "")
             + "</body></html>\n";

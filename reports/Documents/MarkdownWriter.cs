@@ -13,7 +13,7 @@ internal static partial class MarkdownWriter
     public static string Write(Document document) =>
         ((document.NeedsWord ? $"### {Escape(document.Word)}\n\n{Line(document.Answer)}\n\n"
             : $"**{Escape(document.Answer)}**\n\n")
-        + Write(new Section("", [new Paragraphs(document.Remarks), .. document.Blocks]))).TrimEnd('\n')
+        + Write(new Section("", [.. document.Opening, .. document.Blocks]))).TrimEnd('\n')
             + "\n";
 
     /// <summary>Escapes text at the start of a line, where it could also become a heading or list item.</summary>

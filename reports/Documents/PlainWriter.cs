@@ -21,7 +21,8 @@ internal sealed class PlainWriter
         PlainWriter writer = new(width);
         string word = document.NeedsWord ? document.Word + "  " : "";
         writer.Wrap(word + document.Answer, Math.Max(2, word.Length));
-        writer.Write(new Paragraphs(document.Remarks));
+        document.Facts.ToList().ForEach(fact => writer.Wrap("- " + fact, 2));
+        writer.Write(document.Opening[^1]);
         writer.Write(new Section("", document.Blocks));
         return writer.text.ToString();
     }

@@ -12,6 +12,7 @@ internal static class AnswerNews
         CheckMetrics check = summary.Check;
         long lost = findings.LostWrites ?? 0;
         string whose = summary.App is null ? "" : " in the harness's own load";
+        bool isToldAsViolation = summary.Verdict == VerdictKind.Invalid && IsLossInReason(summary);
         if (lost > 0)
         {
             string place = FailoverNews.PlaceOfLosses(findings) ?? Place(findings, lost);
@@ -19,7 +20,10 @@ internal static class AnswerNews
             place += summary.KeptWrites?.Lost == lost ? ", but only by a client that stayed connected" : "";
             string text = (check.IsLossExact ? "" : "At least ") + Writes(lost, "acknowledged write")
                 + " lost" + whose + place;
-            yield return new News(NewsRank.WrongAnswer, text) { IsInReason = IsLossInReason(summary) && place == "" };
+            if (!isToldAsViolation || place != "")
+            {
+                yield return new News(NewsRank.WrongAnswer, text) { Next = LossAdvice(summary) };
+            }
         }
 
         // Stale reads are certain, and may be all that is behind the possibly lost writes.
@@ -32,7 +36,10 @@ internal static class AnswerNews
         {
             string noun = lost > 0 ? "more write" : "acknowledged write";
             yield return new News(
-                NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost" + whose);
+                NewsRank.WrongAnswer, Writes(findings.PossiblyLostWrites, noun) + " possibly lost" + whose)
+            {
+                Next = LossAdvice(summary),
+            };
         }
 
         bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };
@@ -57,6 +64,9 @@ internal static class AnswerNews
         }
     }
 
+    private static string? LossAdvice(Summary summary) =>
+        summary.ExitCode == 0 ? "add --limit \"lost <= 0%\" if lost writes should fail the run" : null;
+
     private static string Writes(long count, string noun) => Units.Count(count, noun) + (count == 1 ? " was" : " were");
 
     /// <summary>Returns a clause about the lost writes that no outage or stall explains, if there are any.</summary>
@@ -80,11 +90,6 @@ internal static class AnswerNews
 
     private static bool IsLossInReason(Summary summary)
     {
-        if (summary.Verdict != VerdictKind.Invalid)
-        {
-            return true;
-        }
-
         if (summary.Causes is not [{ Kind: CauseKind.PromiseBroken, Promise: not Promise.Linearizable }, ..])
         {
             return false;
@@ -111,6 +116,6 @@ internal static class AnswerNews
         }
 
         string text = stale > 0 ? staleReads : $"The check of {PromiseText.Of(first)} failed: {first.Found}";
-        return new News(NewsRank.WrongAnswer, text) { IsInReason = true };
+        return new News(NewsRank.WrongAnswer, text);
     }
 }

@@ -20,7 +20,11 @@ internal static partial class AppNews
         string what = isDown ? "did not recover" : "recovered only in part";
         string although = last.DatabaseDownNs == 0 ? "the database had no outage"
             : $"the database was back after {DatabaseDown(last, findings)}";
-        yield return new News(NewsRank.Alarm, $"The application {what} from {Incident(last, findings)}, although {although}");
+        yield return new News(NewsRank.Alarm, $"The application {what} from {Incident(last, findings)}, although {although}")
+        {
+            Title = "The application " + what,
+            Next = "restart the application, and make its pool replace connections that fail",
+        };
         yield return new News(NewsRank.Alarm, isDown ? $"It still {app.LastFailure}"
             : $"For {Units.WholePercent(app.FailingShare)} of the requests it still {app.LastFailure}");
         if (findings.Series is { } series && series.Attempts.Count < series.Planned)

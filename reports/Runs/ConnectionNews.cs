@@ -11,7 +11,10 @@ internal static class ConnectionNews
         if (OutageCauses.BeyondLoad(run.KeptWrites, run) is [_, ..] held)
         {
             string fate = Longest(held).Failed > 0 ? "had its writes refused" : "was left waiting";
-            yield return new News(NewsRank.Outage, $"A client that stayed connected {fate} {Lengths(held)}");
+            yield return new News(NewsRank.Outage, $"A client that stayed connected {fate} {Lengths(held)}")
+            {
+                Next = "give your driver a timeout, and let it reconnect after a failed write",
+            };
         }
 
         if (OutageCauses.BeyondLoad(run.FreshWrites, run) is [_, ..] refused)

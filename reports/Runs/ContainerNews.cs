@@ -32,7 +32,7 @@ internal static class ContainerNews
             && run.Faults.Any(fault => fault.Node == only.Node && causes.Contains(fault.Id)))
         {
             yield return new News(findings.Downs.Count > 0 ? NewsRank.Outage : NewsRank.Stall,
-                $"The load had only the address of {only.Service}, so this is that address's outage and not the cluster's");
+                $"The load had only the address of {only.Service}, so this is that address's downtime and not the cluster's");
         }
 
         List<string> fates = [.. Fates(run.Summary.Neighbours ?? [], run.Faults, each => each.Service)];

@@ -6,8 +6,9 @@ namespace Testbed.Reports;
 internal static class FailoverBlocks
 {
     /// <summary>If there are too many for the table, it shows those with the most losses and longest outages.</summary>
-    public static Section Of(Findings findings, int maxRows)
+    public static Section Of(Findings findings, int maxRows, bool isBrief = false)
     {
+        Media detail = isBrief ? Media.Page : Media.All;
         IReadOnlyList<Failover> all = findings.Series?.Attempts ?? [];
         IEnumerable<Failover> shown = all
             .OrderByDescending(each => each.Outcome == FailoverOutcome.NobodyTookOver)
@@ -18,12 +19,12 @@ internal static class FailoverBlocks
             .Text("from", each => NodeNames.Short(findings.Run, each.Primary))
             .Text("to", each => Successor(each, findings.Run))
             .Number("seen after", each => After(each, each.TakeoverNs ?? each.LateTakeoverNs), Media.Page)
-            .Number("writes down", each => WritesDown(each, findings))
-            .Number("longest piece", each => LongestPiece(each, findings))
-            .Number("app down", each => AppWords.Down(AppAt(each)))
+            .Number("downtime", each => WritesDown(each, findings))
+            .Number("longest piece", each => LongestPiece(each, findings), detail)
+            .Number("app downtime", each => AppWords.Down(AppAt(each)))
             .Text("app back", each => AppWords.Outcome(AppAt(each)))
             .Number(findings.Run.Summary.App is null ? "lost writes" : "harness lost", each => Lost(each, findings))
-            .Number("rejoined after", each => After(each, each.RejoinedNs));
+            .Number("rejoined after", each => After(each, each.RejoinedNs), detail);
         string[] remarks = all.Count <= maxRows ? []
             : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];
         return new Section("Failovers", rows, new Paragraphs(remarks));
@@ -47,7 +48,7 @@ internal static class FailoverBlocks
         string length = Units.Nanos(failover.WritesDownNs);
         if (failover.Outages is not [int longest, ..])
         {
-            return failover.WritesDownNs is null ? length : length + " (a wait)";
+            return failover.WritesDownNs is null ? length : length + " (longest wait)";
         }
 
         Outage[] pieces = [.. failover.Outages.Select(i => findings.Outages[i])];

@@ -8,10 +8,7 @@ internal static class FailoverNews
 {
     private const int MaxNames = 4;
 
-    private static readonly string[] Ordinals =
-        ["first", "second", "third", "fourth", "fifth", "sixth", "seventh", "eighth", "ninth", "tenth"];
-
-    /// <summary>Gives the result of <c>--failovers</c>. It precedes lost writes that refer to it.</summary>
+    /// <summary>Gives the result of <c>--failovers</c>.</summary>
     public static IEnumerable<News> OfSeries(Findings findings)
     {
         if (findings.Series is not { Completed: [_, ..] completed } series)
@@ -39,10 +36,7 @@ internal static class FailoverNews
         string lengths = completed.Count == 1 ? worst
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
-
-        // Losses directly follow the split brain that caused them.
-        bool precedesLosses = findings.LostWrites > 0 && !findings.Run.Summary.HasSplitBrain;
-        yield return new News(precedesLosses ? NewsRank.WrongAnswer : NewsRank.Outage, $"{subject} {effect}");
+        yield return new News(NewsRank.Outage, $"{subject} {effect}") { Title = ChartNames.Sentence(effect) };
     }
 
     /// <summary>Keeps the result of a handover from being taken for that of a failure.</summary>
@@ -85,18 +79,17 @@ internal static class FailoverNews
         else if (vain.Count > 0)
         {
             string times = attempts.Count == 1 ? "" : $" at {Units.Count(vain.Count)} of {Units.Count(attempts.Count, "kill")}";
-            string advice = findings.Run.Faults is [{ HealRequestedNs: not null } kill] && manifest.MayTolerate(1)
+            string restart = findings.Run.Faults is [{ HealRequestedNs: not null } kill] && manifest.MayTolerate(1)
                 && unasked.Length == 0
-                ? $", which was restarted after {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)}; "
-                    + "to wait longer, raise --failover-wait"
-                : "";
+                ? $", which was restarted after {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)}" : "";
 
             string primaries = Names(vain.Select(each => each.Primary), findings.Run);
             string text = unasked.Length == 0 ? $"Nobody took over{times} from the primary {primaries}"
                 : $"No successor of the primary {primaries} was seen{times}, and {Names(unasked, findings.Run)} could not be asked";
 
             // A single kill was meant to test a failover. Several may have been meant to take the store down.
-            yield return new News(advice.Length > 0 ? NewsRank.NotTested : NewsRank.Outage, text + advice);
+            yield return restart.Length == 0 ? new News(NewsRank.Outage, text)
+                : new News(NewsRank.NotTested, text + restart) { Next = "raise --failover-wait to wait longer" };
         }
     }
 
@@ -109,7 +102,7 @@ internal static class FailoverNews
         }
 
         List<(string Name, long Lost)> places = [.. attempts.Index().Where(each => each.Item.LostWrites > 0)
-            .Select(each => (NameOf(each.Index, findings.Run.Summary), each.Item.LostWrites!.Value))];
+            .Select(each => ("failover " + Units.Count(each.Index + 1), each.Item.LostWrites!.Value))];
         long outside = (findings.LostWrites ?? 0) - places.Sum(place => place.Lost);
         if (outside > 0)
         {
@@ -124,10 +117,6 @@ internal static class FailoverNews
             _ => $", in {Units.Count(places.Count)} of the failovers",
         };
     }
-
-    // After a split brain, no sentence has named the failovers yet.
-    private static string NameOf(int index, Summary run) => index < Ordinals.Length && !run.HasSplitBrain
-        ? "the " + Ordinals[index] : "failover " + Units.Count(index + 1);
 
     private static string Takeover(Failover failover, RunData run) =>
         $"{NodeNames.Short(run, failover.Successor!)} took over from {NodeNames.Short(run, failover.Primary)}";

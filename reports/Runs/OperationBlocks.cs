@@ -16,7 +16,7 @@ internal static class OperationBlocks
         OperationSummary[] byPhase = [.. LoadPhaseText.Rows(findings), .. findings.Phases.SelectMany(findings.Ordered)];
         return new Section("Operations",
         [
-            .. Tables(findings, Percentiles),
+            .. Tables(findings, Percentiles, [.. PhasesOf(findings).Select(phase => new PhaseGroup(phase, [phase]))]),
             new LabelledList(
                 new Labelled("network", [.. NetworkText.Lines(findings), .. PoolText.RoundTrip(findings.Run.Summary)]),
                 new Labelled("pool wait", PoolText.Wait(findings.Run.Summary)),
@@ -27,35 +27,42 @@ internal static class OperationBlocks
         ]);
     }
 
-    public static Block[] ForScreen(Findings findings) => Tables(findings, ShortPercentiles);
-
-    private static Block[] Tables(Findings findings, LatencyPoint[] percentiles)
+    /// <summary>Shows three periods in place of the five phases, of which the middle one has the worst figures.</summary>
+    public static Block[] ForScreen(Findings findings)
     {
-        string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured)];
-        phases = phases.Length > 1 ? phases : [];
-        return
-        [
-            new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
-            Outcomes(Table.Of(findings.Total), percentiles),
-            ByPhase(findings, phases),
-            new Paragraphs(phases.Any(findings.IsDisturbed)
-                ? ["* disturbed: the machine may have caused these figures, not the store or a fault"] : []),
-        ];
+        IEnumerable<PhaseGroup> groups = PhasesOf(findings).GroupBy(phase => phase switch
+        {
+            PhaseNames.Steady => "before",
+            PhaseNames.Recovered => "after",
+            _ => "during, at worst",
+        }).Select(same => new PhaseGroup(same.Key, [.. same]));
+        return Tables(findings, ShortPercentiles, [.. groups]);
     }
 
-    /// <summary>The columns have the names that thresholds use for the phases.</summary>
-    private static Table ByPhase(Findings findings, string[] phases)
+    private static string[] PhasesOf(Findings findings) =>
+        findings.Phases.Where(PhaseNames.IsMeasured).ToArray() is { Length: > 1 } phases ? phases : [];
+
+    private static Block[] Tables(Findings findings, LatencyPoint[] percentiles, PhaseGroup[] groups) =>
+    [
+        new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
+        Outcomes(Table.Of(findings.Total), percentiles),
+        ByPhase(findings, groups),
+        new Paragraphs(groups.SelectMany(each => each.Phases).Any(findings.IsDisturbed)
+            ? ["* disturbed: the machine may have caused these figures, not the store or a fault"] : []),
+    ];
+
+    private static Table ByPhase(Findings findings, PhaseGroup[] groups)
     {
-        List<(string Name, Func<string, string> In)> rows =
-            [("goodput", phase => Units.Rate(PhaseValues.Goodput(findings.Run.Summary, phase).Value ?? 0))];
+        List<(string Name, Func<string[], string> In)> rows =
+            [("goodput", phases => Units.Rate(phases.Min(phase => PhaseValues.Goodput(findings.Run.Summary, phase).Value ?? 0)))];
         foreach (string operation in findings.Total.Select(total => total.Operation))
         {
-            rows.Add(($"{operation} p99",
-                phase => Units.Micros(findings.Of(phase, operation) is { } o ? LatencyPoint.P99.Of(o) : null)));
+            rows.Add(($"{operation} p99", phases => Units.Micros(
+                phases.Max(phase => findings.Of(phase, operation) is { } o ? LatencyPoint.P99.Of(o) : (double?)null))));
         }
 
-        return Table.Of(phases.Length > 0 ? rows : []).Text("phase", row => row.Name).Each(phases,
-            (table, phase) => table.Number(phase + (findings.IsDisturbed(phase) ? "*" : ""), row => row.In(phase)));
+        return Table.Of(groups.Length > 0 ? rows : []).Text("phase", row => row.Name).Each(groups, (table, each) =>
+            table.Number(each.Name + (each.Phases.Any(findings.IsDisturbed) ? "*" : ""), row => row.In(each.Phases)));
     }
 
     private static Table Outcomes(Table<OperationSummary> rows, LatencyPoint[] percentiles) => rows
@@ -73,4 +80,7 @@ internal static class OperationBlocks
         .Number("decoded from parity", o => Rare(o.Degraded), Media.Page);
 
     private static string Rare(long count) => count == 0 ? "" : Units.Count(count);
+
+    /// <summary>A column of the table by phase.</summary>
+    private sealed record PhaseGroup(string Name, string[] Phases);
 }

@@ -20,16 +20,20 @@ internal static class OutageBlocks
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         Labelled sentences = new(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]);
-        return new Section(findings.Stalls.Count == 0 ? "Outages" : "Outages and stalls",
+        return new Section(findings.Stalls.Count == 0 ? "Downtime" : "Downtime and waits",
             new LabelledList(sentences) { In = Media.Brief },
             rows with { In = Media.Page },
             new Paragraphs([.. Omitted(findings, MaxRows), .. Remarks(findings)]) { In = Media.Page },
             Latencies(findings.Run.Summary.OutsideOutages ?? []));
     }
 
-    public static IEnumerable<string> Sentences(Findings findings, int max) => Longest(findings, max)
-        .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), NodeNames.Faults(findings.Run)))
-        .Concat(Omitted(findings, max));
+    public static IEnumerable<string> Sentences(Findings findings, int max, bool isBrief = false)
+    {
+        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run, isBrief);
+        return Longest(findings, max)
+            .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), faults, isBrief))
+            .Concat(Omitted(findings, max));
+    }
 
     /// <summary>Returns the longest outages in order. Stalls fill the remaining places.</summary>
     private static IEnumerable<Outage> Longest(Findings findings, int max) => findings.Outages
@@ -43,7 +47,7 @@ internal static class OutageBlocks
     {
         if (findings.Stalls.Count > 0 && findings.Run.Summary.Limits.Count > 0)
         {
-            yield return "a limit on downtime counts stalls too";
+            yield return "a limit on downtime counts waits too";
         }
 
         // An overload has no sharp start or end, whatever the rate and the timeout.
@@ -63,25 +67,18 @@ internal static class OutageBlocks
                 + "counts only the time in which none did";
         }
 
-        bool hasLoss = findings.LostWrites > 0 || findings.PossiblyLostWrites > 0;
-        if (findings.Outages.Count > 0 && hasLoss && findings.Run.Summary.ExitCode == 0)
-        {
-            string writes = findings.LostWrites > 0 ? "lost writes" : "possibly lost writes";
-            yield return writes + " did not fail this run; --limit \"lost <= 0%\" would make them fail it";
-        }
-
         if (findings.Outages.Any(o => findings.IsDisturbed(
             findings.Clock.Seconds(o.StartNs), findings.Clock.Seconds(o.EndNs))))
         {
-            yield return "the machine was disturbed meanwhile, which can stall a store that runs on it";
+            yield return "the machine was disturbed meanwhile, which can delay a store that runs on it";
         }
     }
 
-    public static string Label(Findings findings) => findings.Downs.Count == 0 ? "stalls" : "outages";
+    public static string Label(Findings findings) => findings.Downs.Count == 0 ? "waits" : "downtime";
 
     public static Table Latencies(IReadOnlyList<CalmLatency> all)
     {
-        return Table.Of(all.GroupBy(row => row.Operation)).Text("latency around outages", rows => rows.Key)
+        return Table.Of(all.GroupBy(row => row.Operation)).Text("latency around downtime", rows => rows.Key)
             .Each(all.Select(row => row.When).Distinct(), (table, when) => table
                 .Number("p50 " + when, rows => Cell(rows, when, row => row.P50Us))
                 .Number("p99 " + when, rows => Cell(rows, when, row => row.P99Us)));

@@ -46,7 +46,7 @@ internal static class OutageNews
         if (findings.Stalls.Intersect(outages).ToList() is [_, ..] stalls)
         {
             string some = stalls.All(stall => stall.IsPartial) ? "some " : "";
-            string verb = findings.Downs.Count > 0 ? "also stalled" : "stalled";
+            string verb = findings.Downs.Count > 0 ? "also waited" : "waited";
             string text = $"{prefix}{some}{OnlyKind(stalls) ?? "requests"} {verb} {Lengths(stalls)}";
             yield return new News(NewsRank.Stall, ChartNames.Sentence(text));
         }
@@ -75,7 +75,7 @@ internal static class OutageNews
 
         string times = outages.Count == 2 ? "twice" : $"{Units.Count(outages.Count)} times";
         return $"{times}, for {Units.Nanos(outages.Sum(outage => outage.LengthNs))} in all; "
-            + $"the longest {OutageText.Noun(longest)} began {at} and lasted {OutageText.Length(longest)}";
+            + $"the longest was {OutageText.Length(longest)}, {at}";
     }
 
     /// <summary>
@@ -92,6 +92,6 @@ internal static class OutageNews
         }
 
         string figures = string.Join(" and ", chosen.Select(row => $"{Units.Micros(row.P99Us)} {row.When}"));
-        return $"The p99 of {OperationWords.Plural(chosen.Key)} was {figures}" + (chosen.Count() == 1 ? " the outage" : "");
+        return $"The p99 of {OperationWords.Plural(chosen.Key)} was {figures}" + (chosen.Count() == 1 ? " the downtime" : "");
     }
 }

@@ -27,16 +27,17 @@ internal static class OverloadNews
             && (steps.FirstBehind is null || steps.LastKeptUp is not null);
         if (!isSaid && !steps.IsFaulted && StageText.Limit(steps) is { } limit)
         {
-            yield return new News(RankOf(steps.FirstBehind), limit);
+            yield return new News(RankOf(steps.FirstBehind), limit) { Title = TitleOf(steps) };
         }
 
         if (worst is not null && isOfSpike)
         {
-            yield return Spike(worst, steps, all.Count(each => each.FaultId is null));
+            News spike = Spike(worst, steps, all.Count(each => each.FaultId is null));
+            yield return spike with { Title = TitleOf(worst, "spike") };
         }
         else if (worst is not null && Fault(worst, findings, all.Count(each => each.FaultId is not null)) is { } news)
         {
-            yield return news;
+            yield return news with { Title = TitleOf(worst, "fault") };
         }
     }
 
@@ -47,6 +48,17 @@ internal static class OverloadNews
             yield return new News(NewsRank.Outage, shedding);
         }
     }
+
+    private static string TitleOf(StageSteps steps) => steps.FirstBehind is { LimitedBy: StageLimits.Store } behind
+        ? $"The store fell behind at {Units.Rate(behind.PlannedPerSecond)}" : "The store's limit was not reached";
+
+    private static string TitleOf(RecoveryMetrics recovery, string incident) => recovery.State switch
+    {
+        RecoveryState.Recovered or RecoveryState.Unnoticed => $"The store recovered from the {incident}",
+        RecoveryState.GoodputDown => $"The store did not recover from the {incident}",
+        RecoveryState.LatencyHigh => $"Latency did not recover from the {incident}",
+        _ => $"It is not known whether the store recovered from the {incident}",
+    };
 
     private static NewsRank RankOf(StageRow? firstBehind) => firstBehind?.LimitedBy switch
     {

@@ -29,8 +29,8 @@ public static class PromiseCauses
         }
         else if (judged.HasAnomalies && check.CorruptReads == 0)
         {
-            yield return new Cause(
-                CauseKind.AllowedAnomaly, $"{judged.Anomalies()}; {excuse ?? judged.WhyNotBroken(store)}");
+            string why = excuse ?? judged.WhyNotBroken(store);
+            yield return new Cause(CauseKind.AllowedAnomaly, $"{judged.Anomalies()}; {why}") { Excuse = why };
         }
 
         if (check.Verdict == VerdictKind.Unknown)

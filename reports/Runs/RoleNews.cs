@@ -8,61 +8,78 @@ internal static class RoleNews
     public static bool IsAlarming(Summary summary) =>
         summary.HasSplitBrain || summary.FinalState is { NeedsAttention: true };
 
+    /// <summary>Returns true if the fault's node is one that the run leaves down, which is news of its own.</summary>
+    public static bool LeavesDown(RunData run, int? faultId) =>
+        run.Faults.Any(fault => fault.Id == faultId && run.Summary.FinalState?.Down.Contains(fault.Node) == true);
+
     public static IEnumerable<News> Of(Findings findings)
     {
         RunData run = findings.Run;
-        IEnumerable<string> alarms = run.Summary.FinalState is { } state ? LeftBehind(state, run) : [];
-        if (run.Summary.SplitBrains?.Where(split => split.DidHarm).ToList() is [_, ..] splits)
-        {
-            alarms = alarms.Append(Describe(splits, run));
-        }
-
         IEnumerable<News> late =
             from failover in run.Summary.Failovers?.Attempts ?? []
             where failover.LateSuccessor is not null
             let delay = Units.Nanos(failover.LateTakeoverNs - failover.StartNs)
             select new News(NewsRank.Outage, $"{FailoverNews.Names([failover.LateSuccessor!], run)} took over late, after {delay}");
-        return alarms.Select(text => new News(NewsRank.Alarm, text)).Concat(late.Take(1)).Concat(Rivals(run));
+        IEnumerable<News> left = run.Summary.FinalState is { } state ? LeftBehind(state, run) : [];
+        return [.. left, .. SplitBrains(run), .. late.Take(1), .. Rivals(run)];
     }
 
-    private static IEnumerable<string> LeftBehind(FinalState state, RunData run)
+    private static IEnumerable<News> LeftBehind(FinalState state, RunData run)
     {
         if (state.Leadership == Leadership.TooManyPrimaries)
         {
             string count = state.Primaries.Count == 2 ? "two" : Units.Count(state.Primaries.Count);
-            yield return $"The run leaves {count} primaries: {FailoverNews.Names(state.Primaries, run)}";
+            yield return new News(NewsRank.Alarm, $"The run leaves {count} primaries: {FailoverNews.Names(state.Primaries, run)}")
+            {
+                Next = "make all but one of them replicas before you use the store",
+            };
         }
         else if (state.Leadership == Leadership.NoPrimary)
         {
-            yield return "The run leaves the store without a primary";
+            yield return new News(NewsRank.Alarm, "The run leaves the store without a primary")
+            {
+                Next = "promote a node, or find out why the store does not",
+            };
         }
 
         if (state.Down.Count > 0)
         {
             string noun = state.Down.Count == 1 ? "container" : "containers";
-            yield return $"The run leaves the {noun} {FailoverNews.Names(state.Down, run)} down";
+            string? evidence = run.Faults.LastOrDefault(fault => LeavesDown(run, fault.Id))?.HealEvidence;
+            yield return new News(NewsRank.Alarm, $"The run leaves the {noun} {FailoverNews.Names(state.Down, run)} down")
+            {
+                Next = "find out why, and start it again" + (string.IsNullOrEmpty(evidence) ? "" : $" ({evidence})"),
+            };
         }
 
         if (state.Silent.Count > 0)
         {
-            yield return $"When the run ended, {FailoverNews.Names(state.Silent, run)} did not answer";
+            yield return new News(NewsRank.Alarm, $"When the run ended, {FailoverNews.Names(state.Silent, run)} did not answer");
         }
     }
 
-    private static string Describe(List<SplitBrain> splits, RunData run)
+    private static IEnumerable<News> SplitBrains(RunData run)
     {
-        SplitBrain worst = splits.MaxBy(split => split.LengthNs)!;
-        string lead = splits.Count == 1 ? "Split brain:" : $"Split brain, {Units.Count(splits.Count)} times: at worst,";
+        List<SplitBrain> splits = [.. (run.Summary.SplitBrains ?? []).Where(split => split.DidHarm)];
+        if (splits.MaxBy(split => split.LengthNs) is not { } worst)
+        {
+            yield break;
+        }
+
+        string lead = splits.Count == 1 ? "Split brain:" : $"Split brain, {Units.Count(splits.Count)} times:";
         bool goesOn = run.Summary.FinalState is { } state && worst == splits[^1]
             && worst.Nodes.All(state.Primaries.Contains);
-        string length = (goesOn ? "at least " : "") + Units.Nanos(worst.LengthNs);
-        string writes = worst switch
+        string bound = splits.Count == 1 ? "" : "up to ";
+        string length = (goesOn ? "at least " : bound) + Units.Nanos(worst.LengthNs);
+        string who = splits.Count == 1 ? $"{FailoverNews.Names(worst.Nodes, run)} were both" : "two nodes were";
+        yield return new News(NewsRank.Alarm, $"{lead} {who} primary for {length}")
         {
-            { Deposed: { } node, AcknowledgedNs: long nanos } =>
-                $", and for {Units.Nanos(nanos)} {NodeNames.Short(run, node)} acknowledged writes that it later dropped",
-            _ => ", and both accepted writes",
+            Next = "make a primary refuse writes once it has lost its replicas",
         };
-        return $"{lead} {FailoverNews.Names(worst.Nodes, run)} were both primary for {length}{writes}";
+
+        yield return new News(NewsRank.Aftermath, worst is { Deposed: { } node, AcknowledgedNs: long nanos }
+            ? $"For {Units.Nanos(nanos)}, {NodeNames.Short(run, node)} acknowledged writes that it later dropped"
+            : "Both primaries accepted writes");
     }
 
     /// <summary>Reports two primaries that did no harm to the run's own writes.</summary>

@@ -23,7 +23,7 @@ internal static class RunDocument
             summary.Promises.Any(each => each is { Held: false } or { IsPromised: true, Held: null });
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
         RunHeadline headline = RunHeadline.Of(findings);
-        string?[] remarks = [headline.Reason, findings.Shortened, .. NoiseText.Cautions(summary)];
+        string?[] remarks = [findings.Shortened, .. NoiseText.Cautions(summary)];
         Block[] charts = Draw(DetailCharts);
         Block counterexample = Counterexample(run);
         Block reactions = Reactions(summary.Reactions ?? []);
@@ -51,7 +51,7 @@ internal static class RunDocument
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
             Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
-            Lead = headline.Lead,
+            IsAnswerLarge = true, Facts = headline.Facts, Next = headline.Next,
             HasReservation = findings.Standing.Look == Look.Good && HasReservation(findings),
             Remarks = [.. remarks.OfType<string>()],
             Blocks =
@@ -214,12 +214,12 @@ internal static class RunDocument
     private static string Stall(long? measured, long? ofWindows) =>
         Units.Nanos(measured ?? (ofWindows > 0 ? ofWindows : null));
 
-    internal static IEnumerable<string> FaultLines(Findings findings, int max)
+    internal static IEnumerable<string> FaultLines(Findings findings, int max, bool isBrief = false)
     {
         RunData run = findings.Run;
         HashSet<string> actions =
             [.. run.PlannedFaults.Where(fault => fault.Kind.IsAction).Select(fault => fault.Kind.Name)];
-        return Few(NodeNames.Faults(run), Line, "faults.csv", max);
+        return Few(NodeNames.Faults(run, isBrief), Line, "faults.csv", max);
 
         string Line(FaultRow fault)
         {

@@ -18,7 +18,6 @@ internal static class ScreenSummary
     /// <summary>The optional parts, in the order in which they are left out until the summary fits.</summary>
     private enum Part
     {
-        LatencyAroundOutages,
         Terms,
         Explanations,
         Distance,
@@ -80,9 +79,9 @@ internal static class ScreenSummary
     {
         Summary summary = findings.Run.Summary;
         int events = has(Part.FurtherEvents) ? MaxSentences : 1;
-        IEnumerable<string> outages = OutageBlocks.Sentences(findings, events)
+        IEnumerable<string> outages = OutageBlocks.Sentences(findings, events, isBrief: true)
             .Concat(has(Part.OutageRemarks) ? OutageBlocks.Remarks(findings) : []);
-        IEnumerable<string> faults = RunDocument.FaultLines(findings, events)
+        IEnumerable<string> faults = RunDocument.FaultLines(findings, events, isBrief: true)
             .Concat(has(Part.FaultCosts) ? FaultSentences.Costs(findings, isBrief: true) : []);
         int notes = has(Part.FurtherNotes) ? summary.Notes.Count : MaxSentences - 1;
         bool needsEvidence = NeedsEvidence(summary);
@@ -112,12 +111,11 @@ internal static class ScreenSummary
         return
         [
             .. needsEvidence ? Evidence(findings, has) : [],
-            FailoverBlocks.Of(findings, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences),
+            FailoverBlocks.Of(findings, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences, isBrief: true),
             has(Part.Setting) ? RunDocument.Setting(findings, explains: has(Part.Explanations)) : new Paragraphs([]),
             RunDocument.Limits(summary),
             .. hasTables ? StageBlocks.ForScreen(findings, has(Part.FurtherEvents) ? MaxStages : MaxSentences) : [],
             .. hasTables ? OperationBlocks.ForScreen(findings) : [],
-            OutageBlocks.Latencies(has(Part.LatencyAroundOutages) ? summary.OutsideOutages ?? [] : []),
             new LabelledList([.. facts.OfType<Labelled>()]),
         ];
     }

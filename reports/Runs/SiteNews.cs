@@ -7,7 +7,7 @@ internal static class SiteNews
     {
         if (findings.Question == RunQuestion.Sites)
         {
-            yield return new News(NewsRank.Aftermath, NetworkText.Cost(findings));
+            yield return new News(NewsRank.Checked, NetworkText.Cost(findings));
         }
     }
 }

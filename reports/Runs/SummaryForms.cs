@@ -44,7 +44,7 @@ public static class SummaryForms
         string suite = run.Manifest.Labels is [string label, ..]
             ? label : $"{run.Manifest.Strategy} {run.Manifest.Workload}";
         RunHeadline headline = RunHeadline.Of(new Findings(run));
-        string standing = $"{summary.Verdict.Headline()}: {headline.Answer}\n{headline.Reason}".TrimEnd();
+        string standing = $"{summary.Verdict.Headline()}: {string.Join('\n', headline.Facts.Prepend(headline.Answer))}";
         bool isValid = summary.Verdict == VerdictKind.Valid;
         string becauseOfVerdict = isValid ? "" : $" because the run is {summary.Verdict.Word()}";
         string claim = summary switch

@@ -13,7 +13,7 @@ public static class SummaryLine
     {
         Findings findings = new(run);
         Manifest m = run.Manifest;
-        string reason = findings.Standing.Look == Look.Good ? "" : $"{RunHeadline.Of(findings).Answer.TrimEnd('.')}; ";
+        string reason = findings.Standing.Look == Look.Good ? "" : $"{RunHeadline.Of(findings).Whole.TrimEnd('.')}; ";
         return TableLayout.Printable($"{findings.Standing.Word}  {reason}{RunWords.Store(m)}, "
             + $"{RunWords.Workload(m)}: {string.Join(", ", Metrics(findings))}");
     }
@@ -87,7 +87,7 @@ public static class SummaryLine
             string stalls = string.Join(", ", FaultSentences.Stalls(findings));
             if (stalls.Length > 0 && !findings.AreFaultsDisturbed)
             {
-                yield return "longest time without a response: " + stalls;
+                yield return "longest wait: " + stalls;
             }
         }
     }

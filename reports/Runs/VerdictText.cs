@@ -14,12 +14,11 @@ public static class VerdictText
         IEnumerable<string> Details(CauseKind kind) =>
             causes.Where(cause => cause.Kind == kind).Select(cause => cause.Detail);
 
-        string? scans = promises.Scans ?? UncheckedScans(operations);
         List<string?> clauses = [];
         if (verdict == VerdictKind.Valid)
         {
             string[] allowed = [.. Details(CauseKind.AllowedDataLoss), .. Details(CauseKind.AllowedStop).Take(1)];
-            clauses.Add(promises.WhyValid(store, hasScans: scans is not null));
+            clauses.Add(OfCheck(causes, promises, store, operations));
 
             // Data loss or a stopped node already explains why some guarantees could not be checked.
             clauses.AddRange(allowed.Length > 0 ? allowed : Details(CauseKind.PartlyJudged).Distinct());
@@ -43,7 +42,7 @@ public static class VerdictText
 
         if (verdict.Counts())
         {
-            clauses.Add(IsScanResultTold(promises, verdict) ? null : scans);
+            clauses.Add(OfScans(verdict, promises, operations));
             clauses.AddRange(Details(CauseKind.EndedEarly));
             clauses.Add(SuccessRule.Failures(operations));
         }
@@ -54,6 +53,24 @@ public static class VerdictText
 
         return string.Join("; ", clauses.OfType<string>());
     }
+
+    /// <summary>Says which promise was broken, or else what held. It is empty if no promise decides the run.</summary>
+    public static string OfCheck(
+        IReadOnlyList<Cause> causes, PromiseCheck promises, string store, IReadOnlyList<OperationSummary> operations)
+    {
+        if (VerdictTable.Deciding(causes) is [{ Kind: CauseKind.PromiseBroken }, ..])
+        {
+            return promises.WhyBroken(store);
+        }
+
+        bool hasScans = (promises.Scans ?? UncheckedScans(operations)) is not null;
+        return VerdictTable.VerdictOf(causes) == VerdictKind.Valid ? promises.WhyValid(store, hasScans) : "";
+    }
+
+    /// <summary>Gives the result for scans. Returns null if there were none, or if a cause gives it.</summary>
+    public static string? OfScans(
+        VerdictKind verdict, PromiseCheck promises, IReadOnlyList<OperationSummary> operations) =>
+        IsScanResultTold(promises, verdict) ? null : promises.Scans ?? UncheckedScans(operations);
 
     /// <summary>Returns true if the detail of a cause already gives the result for scans.</summary>
     private static bool IsScanResultTold(PromiseCheck promises, VerdictKind verdict) =>

@@ -114,8 +114,8 @@ internal static class FaultSentences
         bool isListed = findings.Outages.Any(outage => outage.FaultIds.Count > 0);
         if (stalls.Length > 0 && !(isBrief && isListed))
         {
-            yield return "longest time without a response at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed)
-                + (isListed ? "; the list of outages times reads and writes together" : "");
+            yield return "longest wait at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed)
+                + (isListed ? "; the downtime counts reads and writes together" : "");
         }
 
         IEnumerable<RecoveryMetrics> recoveries =

@@ -10,7 +10,8 @@ public static class OutageText
     private const double NotableDoubt = 0.1;
 
     /// <param name="originNanos">The start of the measurement.</param>
-    public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults)
+    /// <param name="isBrief">True to leave out the ids of the nodes that did not answer.</param>
+    public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults, bool isBrief = false)
     {
         List<string> clauses =
         [
@@ -22,7 +23,7 @@ public static class OutageText
             clauses.Add("after " + Causes(outage, faults));
         }
 
-        if (outage.Nodes.Count > 0)
+        if (outage.Nodes.Count > 0 && !isBrief)
         {
             clauses.Add(string.Join(", ", outage.Nodes) + " not answering");
         }
@@ -36,7 +37,7 @@ public static class OutageText
 
         if (outage.LostHereOrLater > 0)
         {
-            clauses.Add($"{Units.Count(outage.LostHereOrLater, "write")} LOST, in this {Noun(outage)} or at another time");
+            clauses.Add($"{Units.Count(outage.LostHereOrLater, "write")} LOST, then or at another time");
         }
 
         bool hasLoss = outage.LostWrites > 0 || outage.LostHereOrLater > 0;
@@ -48,18 +49,17 @@ public static class OutageText
         return string.Join("; ", clauses);
     }
 
-    public static string Noun(Outage outage) => outage.IsStall ? "stall" : "outage";
+    public static string Noun(Outage outage) => outage.IsStall ? "wait" : "downtime";
 
-    internal static string State(Outage outage) => outage.IsStall ? "stalled" : "unavailable";
+    internal static string State(Outage outage) => outage.IsStall ? "waited" : "were down";
 
-    /// <summary>Returns text such as "2 outages, the longest 1.60 s; 1 stall of 200 ms", or null for none.</summary>
+    /// <summary>Returns text such as "longest downtime 1.60 s, of 2; wait 200 ms", or null for none.</summary>
     internal static string? Total(IReadOnlyList<Outage> outages)
     {
         IEnumerable<string> kinds =
             from kind in outages.OrderBy(outage => outage.IsStall).GroupBy(Noun)
-            let count = Units.Count(kind.Count(), kind.Key)
             let longest = Length(kind.MaxBy(outage => outage.LengthNs)!)
-            select kind.Count() == 1 ? $"{count} of {longest}" : $"{count}, the longest {longest}";
+            select kind.Count() == 1 ? $"{kind.Key} {longest}" : $"longest {kind.Key} {longest}, of {Units.Count(kind.Count())}";
         return outages.Count == 0 ? null : string.Join("; ", kinds);
     }
 

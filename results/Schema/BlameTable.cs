@@ -60,6 +60,7 @@ public static class BlameTable
         [CauseKind.AllowedStop] = new(Blame.Store),
         [CauseKind.AllowedDataLoss] = new(Blame.Store),
         [CauseKind.AllowedOutage] = new(Blame.Store),
+        [CauseKind.NodeLeftDown] = new(Blame.Store),
 
         [CauseKind.PortTaken] = new(Blame.Machine, IsTransient: true),
         [CauseKind.NodeKilled] = new(Blame.Machine, IsTransient: true),

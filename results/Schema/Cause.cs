@@ -127,6 +127,9 @@ public enum CauseKind
 
     /// <summary>Writes that the application had acknowledged are gone.</summary>
     AppLostWrites,
+
+    /// <summary>One of the user's containers or Pods was still down when the run ended.</summary>
+    NodeLeftDown,
 }
 
 /// <summary>One cause of a run's verdict. Programs may rely on every field except <paramref name="Detail"/>.</summary>
@@ -153,6 +156,10 @@ public sealed record Cause(CauseKind Kind, string Detail)
     /// <summary>The expression of the threshold that was not met, as the user wrote it.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Threshold { get; init; }
+
+    /// <summary>The part of the detail that says why an anomaly breaks no promise.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Excuse { get; init; }
 
     public Blame Blame => BlameTable.Of(Kind);
 }

@@ -20,6 +20,14 @@ public sealed record Summary
     /// <summary>One sentence that explains the verdict.</summary>
     public required string VerdictReason { get; init; }
 
+    /// <summary>The part of the reason that says what the check of the history found. Null before 0.11.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? CheckReason { get; init; }
+
+    /// <summary>The part of the reason that is about scans, if it has one.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? ScanReason { get; init; }
+
     public required int ExitCode { get; init; }
 
     /// <summary>The causes of the verdict, most severe first. Empty for an unqualified VALID.</summary>

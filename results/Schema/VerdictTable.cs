@@ -33,6 +33,7 @@ public static class VerdictTable
         new(VerdictKind.Found, OkExitCode,
             CauseKind.AllowedAnomaly, CauseKind.AppNotRecovered, CauseKind.AppLostWrites),
         new(VerdictKind.Valid, MissedExitCode, CauseKind.ThresholdMissed),
+        new(VerdictKind.Valid, UndecidedExitCode, CauseKind.NodeLeftDown),
         new(VerdictKind.Valid, OkExitCode,
             CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged,
             CauseKind.EndedEarly),

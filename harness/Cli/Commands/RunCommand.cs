@@ -1,3 +1,4 @@
+using System.CommandLine;
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Options;
@@ -17,8 +18,6 @@ internal static class RunCommand
             "harness run --system ecc --workload b --kill 2",
             "harness run --nodes postgres://user@host/db --clean-up",
             "harness run --system raft --fault \"pause:primary@10s for 5s\"",
-            "harness run --compose shop --failovers 3 --clean-up",
-            "harness run --service shop --namespace shop --failovers 3",
             "harness run --system raft --rate 1000..20000 --duration 60s",
             "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
             "harness run --workload a --rate max --clients 256 --duration 20s",
@@ -34,22 +33,39 @@ internal static class RunCommand
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--rate N|A..B|max", "Operations per second: fixed, a ramp, or the most."),
                 ("--duration 30s", "Length of the measurement."),
-                ("--failovers N", "Measures N failovers of the primary."),
+                ("--failovers N", "Measures N failovers; see also 'harness failover'."),
                 ("--kill N", "Kills N nodes, and restarts them."),
                 ("--fault FAULT", "Injects a fault; see the third example."),
                 ("--limit \"read.p99 < 20ms\"", "Exits with code 1 if this is not met."),
                 ("--dry-run", "Shows the plan without running it."),
             ],
+            Tasks =
+            [
+                ("Choose the store", [
+                    Flags.Strategy, Flags.Nodes, Flags.Compose, Flags.Service, Flags.Namespace, Flags.CleanUp,
+                    Flags.ClientSetting, Flags.Level, Flags.Cluster]),
+                ("Shape the load", [
+                    Flags.Workload, Flags.Properties, Flags.Records, Flags.ValueSize, Flags.Rate, Flags.Duration,
+                    Flags.Warmup, Flags.Clients, Flags.Timeout, Flags.Seed]),
+                ("Inject faults", [
+                    Flags.Kill, Flags.Fault, Flags.Chaos, Flags.Failovers, Flags.FailoverBy, Flags.Trigger, Flags.App]),
+                ("Judge and report", [
+                    Flags.Threshold, Flags.Promises, Flags.Results, Flags.Label, Flags.Json, Flags.JUnit, Flags.DryRun,
+                    Flags.Yes, Flags.Verbose]),
+            ],
         };
         var flags = Flags.All.Append(OptionSources.File)
             .OrderBy(flag => flag.Section is Flags.OfContainers or Flags.OfKubernetes or Flags.OfUpgrade);
-        return command.With(flags).Does(context, async (spec, parse, cancel) =>
-        {
-            var forRuns = context.ForRuns(parse);
-            var run = RunResolver.ResolveSingle(await ProjectResolver.CompleteAsync(spec, forRuns, cancel), forRuns);
-            await ConfirmFoundStoreAsync(run, context, cancel);
-            return await MakeAsync(run, context, spec.PlacesLine, cancel);
-        });
+        return command.With(flags).Does(context, (spec, parse, cancel) => RunAsync(spec, parse, context, cancel));
+    }
+
+    public static async Task<int> RunAsync(
+        RunSpec spec, ParseResult parse, CliContext context, CancellationToken cancel)
+    {
+        var forRuns = context.ForRuns(parse);
+        var run = RunResolver.ResolveSingle(await ProjectResolver.CompleteAsync(spec, forRuns, cancel), forRuns);
+        await ConfirmFoundStoreAsync(run, context, cancel);
+        return await MakeAsync(run, context, spec.PlacesLine, cancel);
     }
 
     /// <summary>Shows the plan and asks before faults hit a store or use a login that the harness chose.</summary>

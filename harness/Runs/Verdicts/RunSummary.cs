@@ -79,6 +79,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Complete = !found.Interrupted && found.FinalRead is not null,
             Verdict = judged.Verdict,
             VerdictReason = judged.Reason,
+            CheckReason = judged.CheckReason,
+            ScanReason = judged.ScanReason,
             ExitCode = judged.ExitCode,
             Causes = judged.Causes,
             MeasuredNs = metrics.MeasuredNs,

@@ -22,6 +22,12 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// </summary>
     public const double MinAttemptedShare = 0.99;
 
+    /// <inheritdoc cref="Summary.CheckReason"/>
+    public string? CheckReason { get; private init; }
+
+    /// <inheritdoc cref="Summary.ScanReason"/>
+    public string? ScanReason { get; private init; }
+
     public VerdictKind Verdict => VerdictTable.VerdictOf(Causes);
 
     public int ExitCode => VerdictTable.ExitCodeOf(Causes);
@@ -54,14 +60,21 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             reason += "; " + limit;
         }
 
-        if (found.Reordering is { } reordering && VerdictTable.VerdictOf(causes) == VerdictKind.Invalid)
+        var verdict = VerdictTable.VerdictOf(causes);
+        var checkReason = VerdictText.OfCheck(causes, promises, title, metrics.Operations);
+        if (found.Reordering is { } reordering && verdict == VerdictKind.Invalid)
         {
             reason += "; " + reordering;
+            checkReason += "; " + reordering;
         }
 
         return new RunVerdict(
             [.. causes.Select(cause => cause with { Detail = store.System.Redact(cause.Detail) })],
-            store.System.Redact(reason));
+            store.System.Redact(reason))
+        {
+            CheckReason = store.System.Redact(checkReason),
+            ScanReason = verdict.Counts() ? VerdictText.OfScans(verdict, promises, metrics.Operations) : null,
+        };
     }
 
     /// <summary>
@@ -129,6 +142,11 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         {
             yield return new Cause(
                 CauseKind.Interrupted, "interrupted; the history recorded so far is " + check.Verdict.Word());
+        }
+
+        foreach (var node in found.FinalState?.Down ?? [])
+        {
+            yield return new Cause(CauseKind.NodeLeftDown, $"{node} was still down when the run ended") { Node = node };
         }
 
         if (found.StoppedBy is { } violation && !promises.HasAnomalies)

@@ -53,7 +53,7 @@ public sealed class FailureTests
         Directory.Delete(runs, recursive: true);
 
         Assert.Equal(4, await harness.WaitAsync());
-        Assert.StartsWith("VOID  the run's files are incomplete: Cannot write", harness.Out,
+        Assert.StartsWith("VOID  The run's files are incomplete: Cannot write", harness.Out,
             StringComparison.Ordinal);
         Assert.Contains("\nupdate ", harness.Out, StringComparison.Ordinal);
         Assert.DoesNotContain("bug", harness.Error, StringComparison.Ordinal);

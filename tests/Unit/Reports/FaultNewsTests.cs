@@ -24,13 +24,13 @@ public sealed class FaultNewsTests
     [InlineData("unplug n1 10 11", "1 fault was injected (unplug).")]
     [InlineData("kill n1 5 10", "1 of 5 nodes was killed. No measured operation failed")]
     public void The_headline_opens_with_the_faults(string faults, string opening) =>
-        Assert.StartsWith(opening, HeadlineOf(faults).Lead, StringComparison.Ordinal);
+        Assert.StartsWith(opening, HeadlineOf(faults).Whole, StringComparison.Ordinal);
 
     [Theory]
     [MemberData(nameof(Kinds))]
     public void Every_kind_of_fault_gets_a_sentence(string kind) => Assert.Matches(
         @"^1 of 5 nodes (was (?!with )|had )[a-z ]+\. No operation failed, and the longest wait at the (kill|fault) was [\d.]+ ms\.$",
-        HeadlineOf($"{kind} n1 10 20").Lead);
+        HeadlineOf($"{kind} n1 10 20").Whole);
 
     /// <summary>The warm-up takes a second, so the fault lasts from 3 to 5 s on the store's clock.</summary>
     [Theory]
@@ -57,9 +57,9 @@ public sealed class FaultNewsTests
     }
 
     [Theory]
-    [InlineData(3_000, "Requests stalled for")]
-    [InlineData(1_500, "Apart from the faults, requests stalled for")]
-    [InlineData(12_000, "Apart from the faults, requests stalled for")]
+    [InlineData(3_000, "Requests waited for")]
+    [InlineData(1_500, "Apart from the faults, requests waited for")]
+    [InlineData(12_000, "Apart from the faults, requests waited for")]
     public void A_stall_away_from_the_faults_is_not_blamed_on_them(int fromMillis, string sentence)
     {
         using MemoryRun run = new();
@@ -73,7 +73,7 @@ public sealed class FaultNewsTests
 
         var made = run.Make(1, "--fault=kill:n1@2s for 2s", "--duration=13s", "--rate=100");
 
-        string answer = RunHeadline.Of(new Findings(RunData.Load(made.DirectoryPath))).Answer;
+        string answer = RunHeadline.Of(new Findings(RunData.Load(made.DirectoryPath))).Whole;
         Assert.Contains(". " + sentence, answer, StringComparison.Ordinal);
     }
 
@@ -86,8 +86,8 @@ public sealed class FaultNewsTests
 
         RunHeadline headline = RunHeadline.Of(new Findings(run));
 
-        Assert.StartsWith("2 of 5 nodes were killed. " + failures, headline.Lead, StringComparison.Ordinal);
-        Assert.Equal("The reason for the verdict: all is linearizable", headline.Reason);
+        Assert.StartsWith("2 of 5 nodes were killed. " + failures, headline.Whole, StringComparison.Ordinal);
+        Assert.Equal(1, Regex.Count(headline.Whole, Regex.Escape(failures)));
     }
 
     [Fact]
@@ -97,8 +97,8 @@ public sealed class FaultNewsTests
 
         RunHeadline headline = RunHeadline.Of(new Findings(run));
 
-        Assert.Equal(1, Regex.Count(headline.Answer + headline.Reason, $@"\b{run.Summary.LostWrites} acknowledged"));
-        Assert.Contains("not promise", headline.Reason, StringComparison.Ordinal);
+        Assert.Equal(1, Regex.Count(headline.Whole, $@"\b{run.Summary.LostWrites} acknowledged"));
+        Assert.Contains("not promise", headline.Whole, StringComparison.Ordinal);
     }
 
     [Fact]

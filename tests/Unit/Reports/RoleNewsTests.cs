@@ -26,8 +26,8 @@ public sealed class RoleNewsTests
 
         Assert.StartsWith(
             "The run leaves two primaries: db0 and db1. The run leaves the container db2 down. "
-            + "Split brain: db0 and db1 were both primary for at least 3.00 s,", headline.Answer, StringComparison.Ordinal);
-        Assert.Contains("its reason", headline.Answer + headline.Reason, StringComparison.Ordinal);
+            + "Split brain: db0 and db1 were both primary for at least 3.00 s,", headline.Whole, StringComparison.Ordinal);
+        Assert.Contains("its reason", headline.Whole, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -115,6 +115,6 @@ public sealed class DryRunTests
     {
         Assert.Equal(4, await cli.Run(["run", .. words, "--dry-run"]));
         Assert.Contains(
-            "\nVOID  the cluster did not start: " + why, cli.Out, StringComparison.Ordinal);
+            "\nVOID  The cluster did not start: " + why, cli.Out, StringComparison.Ordinal);
     }
 }

@@ -71,7 +71,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
 
-        Assert.Contains(words, headline.Answer, StringComparison.Ordinal);
+        Assert.Contains(words, headline.Whole, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -96,7 +96,7 @@ public sealed class FailoverRunTests : IDisposable
         var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };
         Assert.Contains(
             $"for 1.00 s, and both accepted writes. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
-            RunHeadline.Of(new Findings(run.Run with { Summary = split })).Answer, StringComparison.Ordinal);
+            RunHeadline.Of(new Findings(run.Run with { Summary = split })).Whole, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -107,7 +107,7 @@ public sealed class FailoverRunTests : IDisposable
         var run = Run("--failovers=3", "--failover-wait=10s");
 
         Assert.Equal(CauseKind.NoFailover, Assert.Single(VerdictTable.Deciding(run.Summary.Causes)).Kind);
-        Assert.StartsWith("VOID  no failover took place: nobody took over from n0 within 10s", run.Text, StringComparison.Ordinal);
+        Assert.StartsWith("VOID  No failover took place: nobody took over from n0 within 10s", run.Text, StringComparison.Ordinal);
         Assert.Equal(4, _host.Launches.Count);
         Assert.True(Assert.Single(run.Summary.Outages!).HasEnded);
     }
@@ -159,7 +159,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var run = Run("--trigger=curl");
 
-        Assert.StartsWith("VOID  no failover counted: ", run.Text, StringComparison.Ordinal);
+        Assert.StartsWith("VOID  No failover counted: ", run.Text, StringComparison.Ordinal);
         Assert.Contains(words, run.Summary.VerdictReason, StringComparison.Ordinal);
         Assert.InRange(run.Summary.MeasuredNs / Second, 0, 15);
     }
@@ -175,7 +175,7 @@ public sealed class FailoverRunTests : IDisposable
         var refusal = new SideOutage(start, start + (long)(seconds * Second), 9, HasEnded: true);
         var summary = run.Summary with { FreshWrites = new SideWriteMetrics(99, 90, 99, 99) { Outages = [refusal] } };
 
-        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Lead;
+        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Whole;
 
         Assert.Equal(isOwnOutage, lead.Contains("New connections failed for about 20.0 s", StringComparison.Ordinal));
         Assert.Equal(isOwnOutage, PhaseValues.WorstOutage(summary).Value > 10 * Second);
@@ -194,7 +194,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
 
-        Assert.Contains(words, headline.Lead, StringComparison.Ordinal);
+        Assert.Contains(words, headline.Whole, StringComparison.Ordinal);
         Assert.Equal(20 * Second, PhaseValues.WorstOutage(summary).Value);
     }
 
@@ -298,7 +298,7 @@ public sealed class FailoverRunTests : IDisposable
         var words = limit.Split(' ');
         var threshold = Threshold.Of(words[0], "<", long.Parse(words[2][..^1], provider: null) * Second, words[2]);
 
-        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Lead;
+        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Whole;
 
         Assert.Equal(isMet, threshold.Hold(summary).Finding.IsMet);
         Assert.Contains("writes were down for at least", lead, StringComparison.Ordinal);

@@ -36,11 +36,11 @@ public sealed partial class WholeRunTests
         {
             var told = Tell([incident], poolSize);
 
-            Assert.StartsWith("VALID  all ", told.Text, StringComparison.Ordinal);
+            Assert.StartsWith("VALID  All ", told.Text, StringComparison.Ordinal);
             Assert.DoesNotMatch(@"\b[Dd]own\b|unavailable|lost\.", told.Text);
             if (incident.Latency is null)
             {
-                Assert.Equal(incident.Length, SecondsAfter("stalled for", told.Answer), Resolution);
+                Assert.Equal(incident.Length, SecondsAfter("waited for", told.Answer), Resolution);
             }
         }, iter: 16);
 
@@ -54,10 +54,10 @@ public sealed partial class WholeRunTests
 
             var seconds = SecondsAfter("^Down for", told.Answer);
             Assert.Equal(failure.Length, seconds, Resolution);
-            Assert.Equal(seconds, SecondsAfter("unavailable for", told.Text));
-            Assert.Equal(seconds, SecondsAfter("longest outage", told.Page));
+            Assert.Equal(seconds, SecondsAfter("were down for", told.Text));
+            Assert.Equal(seconds, SecondsAfter("longest downtime", told.Page));
             Assert.Equal(seconds, SecondsAfter("1 outage of", told.Page));
-            Assert.Equal(hasStall, told.Answer.Contains("also stalled", StringComparison.Ordinal));
+            Assert.Equal(hasStall, told.Answer.Contains("also waited", StringComparison.Ordinal));
             Assert.Matches(AnyDenial, told.Answer);
 
             // Updates were the slower operation before the outage.
@@ -79,7 +79,7 @@ public sealed partial class WholeRunTests
             Assert.InRange(certain + possible, 0, told.Undone);
             Assert.Equal((told.Summary.LostWrites, told.Summary.Check.SuspectWrites ?? 0), (certain, possible));
             Assert.Equal(possible, CountBefore("possibly lost", told.Text));
-            Assert.DoesNotMatch("(Down|stalled) for.*( lost| stale)", Regex.Replace(told.Answer, AnyDenial, ""));
+            Assert.DoesNotMatch("(Down|waited) for.*( lost| stale)", Regex.Replace(told.Answer, AnyDenial, ""));
             Assert.DoesNotMatch("possibly lost.* stale", told.Answer);
             if (certain + possible > 0)
             {
@@ -122,7 +122,8 @@ public sealed partial class WholeRunTests
         var (summary, directory) = test.Run(test.Options with { Records = records, DurationNanos = 9 * Second });
 
         var run = RunData.Load(directory.FullPath);
-        var answer = RunHeadline.Of(new Findings(run)).Answer;
+        var headline = RunHeadline.Of(new Findings(run));
+        var answer = headline.Whole;
         var text = SummaryForms.Render(run, width: TableLayout.Unlimited);
         var page = WebUtility.HtmlDecode(Regex.Replace(HtmlWriter.Write(RunDocument.Of(run)), "<[^>]*>", " "));
         var junit = SummaryForms.Cases(run)[0];
@@ -131,7 +132,7 @@ public sealed partial class WholeRunTests
             text.Split('\n')[0], page, SummaryForms.Render(run, SummaryForm.Markdown).Replace("\\", "", StringComparison.Ordinal),
             junit.Failure ?? junit.Skipped ?? junit.Output!,
         ];
-        Assert.All(forms, form => Assert.Contains(answer, form, StringComparison.Ordinal));
+        Assert.All(forms, form => Assert.Contains(headline.Answer, form, StringComparison.Ordinal));
         if (summary.Verdict.Counts())
         {
             Assert.InRange(SummaryForms.ForScreen(run, 80).Count(c => c == '\n'), 1, ScreenSummary.MaxLines);

@@ -84,7 +84,7 @@ public sealed class ViewTests
         view.Phase("steady");
         view.Status(Status);
         view.Note("seed");
-        view.Done("VALID  all is well\n\nmore", "/runs/one", "VALID  goodput 5/s");
+        view.Done("VALID  All is well\n\nmore", "/runs/one", "VALID  goodput 5/s");
         view.Done("not compared: twice\nmore", null);
         Assert.Equal("VALID  goodput 5/s\n/runs/one\nnot compared: twice\n", output.ToString());
     }
@@ -113,9 +113,9 @@ public sealed class ViewTests
                 IsVerbose = isVerbose, IsBrief = isVerbose,
             };
             view.Detail("n0: testbed-node --id 0");
-            view.Done("VALID  all is well\n\nmore\n", null, "VALID  short");
+            view.Done("VALID  All is well\n\nmore\n", null, "VALID  short");
             Assert.Equal(isVerbose ? "n0: testbed-node --id 0\n" : "", error.ToString());
-            Assert.Equal(isVerbose ? "VALID  short\n" : "VALID  all is well\n\nmore\n", output.ToString());
+            Assert.Equal(isVerbose ? "VALID  short\n" : "VALID  All is well\n\nmore\n", output.ToString());
         }
     }
 

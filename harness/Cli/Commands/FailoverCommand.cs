@@ -1,0 +1,65 @@
+using System.CommandLine;
+using Testbed.Harness.Cli.Sources;
+using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+
+namespace Testbed.Harness.Cli.Commands;
+
+/// <summary>The short way to test a failover: <c>run</c> with two other defaults, and a short help.</summary>
+internal static class FailoverCommand
+{
+    private static readonly RunSpec s_defaults = RunSpec.Empty.With(Flags.Failovers, 3).With(Flags.CleanUp, true);
+
+    private static readonly Flag[] s_stores =
+        [Flags.Compose, Flags.Service, Flags.Containers, Flags.Nodes, Flags.Strategy];
+
+    public static CliCommand Create(CliContext context)
+    {
+        var command = new CliCommand(
+            "failover",
+            "Injects real faults into your database, and reports its downtime and lost writes.",
+            "harness failover --compose shop",
+            "harness failover --service shop --namespace shop",
+            "harness failover postgres://app@db/app --trigger \"patronictl switchover --force\"")
+        {
+            HasOnlyShortHelp = true,
+            OptionsAsOf = "run",
+            MostUsed =
+            [
+                ("--compose PROJECT", "Kills the primary's container in a Compose project."),
+                ("--service NAME", "Deletes the primary's Pod behind a Service."),
+                ("--namespace NAME", "The Service's namespace."),
+                ("--trigger COMMAND", "Runs your own switchover for the database at URL."),
+                ("--app URL|FILE", "Measures your application too."),
+                ("--failovers 3", "Number of failovers."),
+                ("--failover-by FAULT", "kill, pause, partition, or for Pods delete."),
+                ("--limit \"outage < 10s\"", "Exits with code 1 if the downtime is longer."),
+                ("--clean-up false", "Keeps the run's keys in the database."),
+                ("--dry-run", "Shows the plan without running it."),
+                ("--yes", "Does not ask before the first fault."),
+            ],
+        };
+        var url = new Argument<string?>("url")
+        {
+            HelpName = "URL", Description = "The URL of your database, as for --nodes.", Arity = ArgumentArity.ZeroOrOne,
+        };
+        command.With(url).With(Flags.All.Append(OptionSources.File), s_defaults);
+        return command.Does(context, (spec, parse, cancel) =>
+            RunCommand.RunAsync(Complete(spec, parse.GetValue(url), context), parse, context, cancel));
+    }
+
+    private static RunSpec Complete(RunSpec spec, string? url, CliContext context)
+    {
+        if (url is not null)
+        {
+            UsageException.ThrowIf(url.AsSpan().IndexOfAny(':', '=') < 0,
+                $"'{url}' is not a URL; put --compose before a project, or --service before a Service");
+            UsageException.ThrowIf(spec.IsExplicit(Flags.Nodes), "the database is given twice; leave out --nodes");
+            spec = spec.Over(RunSpec.Read([new FlagText(Flags.Nodes, url, Origin.Given, "URL")], context.DirectoryPath));
+        }
+
+        UsageException.ThrowIf(!s_stores.Any(spec.IsExplicit),
+            "no database is given; add --compose PROJECT, --service NAME, or its URL and --trigger COMMAND");
+        return spec.Over(s_defaults);
+    }
+}

@@ -1,0 +1,155 @@
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>The news that a run's causes, limits and check give.</summary>
+internal static class VerdictNews
+{
+    /// <summary>Says why a run is INVALID, or proves nothing.</summary>
+    public static IEnumerable<News> Deciding(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        if (summary.Verdict.Counts())
+        {
+            return [];
+        }
+
+        NewsRank rank = summary.Verdict == VerdictKind.Invalid ? NewsRank.Violation : NewsRank.NotTested;
+        IReadOnlyList<Cause> causes = VerdictTable.Deciding(summary.Causes);
+        string? title = causes is [var first, ..] ? TitleOf(first.Kind) : null;
+        IEnumerable<string> texts = summary.CheckReason switch
+        {
+            null => [summary.VerdictReason],
+            string broken when causes is [{ Kind: CauseKind.PromiseBroken }, ..] => [broken],
+            _ => causes.Take(rank == NewsRank.Violation ? 1 : causes.Count).Select(cause => cause.Detail).Distinct(),
+        };
+        string? next = summary.Check.Counterexample is not null && rank == NewsRank.Violation
+            ? "read the counterexample below" : null;
+        return texts.Select(text => new News(rank, text) { Title = title, Next = next });
+    }
+
+    /// <summary>Returns the causes that qualify a verdict without changing it.</summary>
+    public static IEnumerable<News> Qualifying(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        if (!summary.Verdict.Counts())
+        {
+            return MissedLimits(summary);
+        }
+
+        News[] harm =
+        [
+            .. Of(NewsRank.WrongAnswer, CauseKind.AllowedDataLoss),
+            .. Of(NewsRank.WrongAnswer, CauseKind.AllowedStop).Take(1)
+                .Select(stop => stop with { Text = "A node stopped: " + stop.Text }),
+        ];
+
+        // Data loss or a stopped node already explains why some guarantees could not be checked.
+        return
+        [
+            .. harm, .. harm.Length > 0 ? [] : Of(NewsRank.NotTested, CauseKind.PartlyJudged),
+            .. Of(NewsRank.NotTested, CauseKind.EndedEarly), .. Of(NewsRank.NotTested, CauseKind.AllowedOutage),
+            .. MissedLimits(summary),
+        ];
+
+        IEnumerable<News> Of(NewsRank rank, CauseKind kind) => summary.Causes
+            .Where(cause => cause.Kind == kind && !RoleNews.LeavesDown(findings.Run, cause.Fault))
+            .Select(cause => new News(rank, cause.Detail) { Title = TitleOf(kind) }).Distinct();
+    }
+
+    /// <summary>Gives the result of the check, as far as the news about wrong answers does not.</summary>
+    public static IEnumerable<News> OfCheck(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+        if (RunHeadline.FailedShare(findings) is { } share)
+        {
+            yield return new News(NewsRank.Outage, share);
+        }
+
+        if (!summary.Verdict.Counts())
+        {
+            yield break;
+        }
+
+        // A test of failovers asks about lost writes, and consistency that a store does not promise is luck.
+        bool isAsked = findings.Question == RunQuestion.None;
+        bool isPromised = summary.Promises.FirstOrDefault(each => each.Held == true)?.IsPromised != false;
+        bool matters = isAsked || (isPromised && findings.Question != RunQuestion.Failovers);
+
+        // The reason of an earlier release would repeat other news.
+        string? held = summary.CheckReason ?? (isAsked ? summary.VerdictReason : null);
+        if (summary.Verdict == VerdictKind.Valid && matters && held is not null)
+        {
+            yield return new News(isAsked ? NewsRank.Checked : NewsRank.Aftermath, held);
+        }
+
+        foreach (string text in Allowances(summary).Concat(Gaps(findings)))
+        {
+            yield return new News(NewsRank.Aftermath, text);
+        }
+    }
+
+    /// <summary>Says why anomalies do not make the run INVALID.</summary>
+    private static IEnumerable<string> Allowances(Summary summary)
+    {
+        foreach (Cause cause in summary.Causes.Where(cause => cause.Kind == CauseKind.AllowedAnomaly))
+        {
+            yield return cause.Excuse is { } excuse ? "No promise was broken: " + excuse : cause.Detail;
+            if (summary.Isolation is { } isolation && cause.Excuse is not null)
+            {
+                yield return IsolationText.Strongest(isolation);
+            }
+        }
+    }
+
+    /// <summary>Lists the operations that the check or the latencies do not cover.</summary>
+    private static IEnumerable<string> Gaps(Findings findings)
+    {
+        Summary summary = findings.Run.Summary;
+
+        // The reason of an earlier release says all this.
+        if (summary.CheckReason is null)
+        {
+            return [];
+        }
+
+        bool areFailuresTold = findings.Question != RunQuestion.None || RunHeadline.FailedShare(findings) is not null;
+        string?[] gaps =
+        [
+            summary.ScanReason, areFailuresTold ? null : SuccessRule.Failures(summary.Operations),
+            PoolText.Limit(summary.PoolWait),
+        ];
+        return gaps.OfType<string>();
+    }
+
+    private static IEnumerable<News> MissedLimits(Summary summary) =>
+        from limit in summary.Limits
+        where limit.IsMet == false
+        let title = $"The limit \"{limit.Limit}\" was missed"
+        let why = summary.Causes.FirstOrDefault(
+            cause => cause.Kind == CauseKind.ThresholdMissed && cause.Threshold == limit.Limit)?.Detail
+        select new News(NewsRank.MissedLimit, why is null ? title : $"{title}: {why}");
+
+    private static string? TitleOf(CauseKind kind) => kind switch
+    {
+        CauseKind.CorruptRead => "The store returned corrupt data",
+        CauseKind.PromiseBroken => "The store broke a promise",
+        CauseKind.Crashed or CauseKind.NodeEnded or CauseKind.AllowedStop => "A node crashed or stopped",
+        CauseKind.RefusedToStart => "A node did not start again",
+        CauseKind.PortTaken or CauseKind.ClusterDidNotStart => "The store did not become ready, so nothing was tested",
+        CauseKind.RecordsNotLoaded or CauseKind.RecordsNotReadBack => "The records could not be loaded, so nothing was tested",
+        CauseKind.OutOfMemory => "A node ran out of memory",
+        CauseKind.NodeKilled or CauseKind.HarnessInterfered => "A node was lost through no fault of the store",
+        CauseKind.ClientFailed or CauseKind.GeneratorFailed => "The client failed, so the run proves nothing",
+        CauseKind.FaultHadNoEffect or CauseKind.FaultNotAsPlanned => "A fault did not go as planned, so the run proves nothing",
+        CauseKind.LoadLate or CauseKind.ClientLimited => "The harness could not send the load in time",
+        CauseKind.LoadShed => "The store did not keep up with the load",
+        CauseKind.KeysUnanswered => "Some keys could not be read at the end, so they may be lost",
+        CauseKind.NeverSucceeded or CauseKind.AllowedOutage => "A kind of operation never succeeded",
+        CauseKind.AllowedDataLoss => "The cluster lost its data",
+        CauseKind.StoreFull => "The store was nearly full, so the run stopped",
+        CauseKind.NoFailover => "A failover did not complete",
+        CauseKind.AppNotTested => "The application could not be tested",
+        _ => null,
+    };
+}
