@@ -10,6 +10,15 @@ public sealed class QueueOracleTests
     private const long Milli = 1_000_000;
     private const long Second = 1_000_000_000;
 
+    /// <summary>
+    /// The longest time without a backlog between the two bounds of a recovery. A lull of 1.5 s proves nothing, and
+    /// each bound may be off by a part of a second.
+    /// </summary>
+    private const long MaxIdleBetweenBounds = 3 * Second;
+
+    /// <summary>The largest share of the recoveries that may get two bounds instead of a time.</summary>
+    private const double MaxShareOfBounds = 0.1;
+
     [Fact]
     public void A_ramp_finds_the_capacity_within_five_percent_and_one_step() =>
         Check(QueueScenario.Ramps, CapacityErrors, cases: 4);
@@ -33,6 +42,25 @@ public sealed class QueueOracleTests
     [Fact]
     public void Each_recovery_is_right_within_ten_percent_or_a_second() =>
         Check(QueueScenario.Shapes, RecoveryErrors, cases: 10);
+
+    [Fact]
+    public void Nine_of_ten_recoveries_get_a_time_and_not_only_bounds()
+    {
+        // The sample is fixed, since the share among a hundred recoveries varies too much between seeds.
+        var random = new CsCheck.PCG(1, 1);
+        List<RecoveryMetrics> all = [];
+        for (var i = 0; i < 80; i++)
+        {
+            var scenario = QueueScenario.Shapes.Generate(random, null, out _);
+            using var run = new QueueRun(scenario);
+            all.AddRange(RecoveryMetrics.AllOf(run.Summary));
+        }
+
+        var vague = all.Count(each => each.TookNs is null ? each.UndisturbedNs is not null : WidthOf(each) > Second);
+        TestContext.Current.TestOutputHelper?.WriteLine($"{vague} of {all.Count} recoveries have only bounds");
+        Assert.True(all.Count >= 50, "too few recoveries for a share");
+        Assert.InRange(vague, 0, MaxShareOfBounds * all.Count);
+    }
 
     [Fact]
     public void A_store_that_never_fell_behind_is_not_blamed() => Check(QueueScenario.Harmless, Blame, cases: 4);
@@ -129,6 +157,11 @@ public sealed class QueueOracleTests
             }
         }
 
+        foreach (var error in BoundErrors(scenario, run))
+        {
+            yield return error;
+        }
+
         foreach (var end in scenario.OverloadEnds().Select(end => run.Measured.From + end))
         {
             var recovery = all.LastOrDefault(each => each.FaultId is null && each.StartNs < end);
@@ -169,6 +202,28 @@ public sealed class QueueOracleTests
         }
     }
 
+    /// <summary>Only a real backlog, or a pause of the machine, excuses bounds that are far apart.</summary>
+    private static IEnumerable<string> BoundErrors(QueueScenario scenario, QueueRun run)
+    {
+        foreach (var recovery in RecoveryMetrics.AllOf(run.Summary).Where(each => each.TookNs is not null))
+        {
+            var width = WidthOf(recovery);
+            var until = recovery.FromNs + recovery.TookNs!.Value;
+            var busyTurns = run.Backlog(until - width, until).Count(each => each.WorkNanos > 100 * Milli);
+            var idle = width - (busyTurns * scenario.Turn.TotalNanoseconds) - (scenario.Pause?.For * Milli ?? 0);
+            if (idle > MaxIdleBetweenBounds)
+            {
+                yield return $"no backlog for {idle / Second:F1} s between the bounds of {recovery}";
+            }
+        }
+    }
+
+    private static long WidthOf(RecoveryMetrics recovery)
+    {
+        var took = recovery.TookNs!.Value;
+        return took - Math.Min(recovery.UndisturbedNs ?? took, recovery.AtLeastNs ?? took);
+    }
+
     private static bool IsRight(RecoveryMetrics? found, long from, long? drained, QueueScenario scenario, QueueRun run)
     {
         if (found is null)
@@ -193,7 +248,7 @@ public sealed class QueueOracleTests
         var tolerance = Math.Max(Second, truth / 10);
         var least = scenario.Pause is null ? took : found.UndisturbedNs ?? took;
 
-        // A run that gives two bounds says so, and no threshold between them is judged.
+        // A run that gives two bounds says so. BoundErrors limits their distance.
         least = Math.Min(least, found.AtLeastNs ?? least);
         return truth >= shift + least - tolerance && truth <= shift + took + tolerance;
     }
