@@ -15,6 +15,9 @@ internal sealed record Companions
     /// <summary>The programs that take part in electing a primary, but hold none of its data.</summary>
     public string[] Coordinators { get; init; } = [];
 
+    /// <summary>The managers that may have a witness: a separate server that only takes part in elections.</summary>
+    public string[] ManagersWithWitness { get; init; } = [];
+
     /// <summary>The programs that create or copy a server's data before it starts.</summary>
     public string[] SetUpPrograms { get; init; } = [];
 

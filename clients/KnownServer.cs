@@ -55,6 +55,9 @@ internal sealed record KnownServer
     /// <summary>A pattern for the text before the port in the server's command line.</summary>
     public required string PortPrefix { get; init; }
 
+    /// <summary>The spellings of an option with which the server founds a new cluster at every start.</summary>
+    public string[] BootstrapOptions { get; init; } = [];
+
     /// <summary>The variables from which the server or its image takes the port. A value may be a URL.</summary>
     public string[] PortVariables { get; init; } = [];
 

@@ -41,6 +41,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>True if the node only votes, and holds no data.</summary>
     public bool IsArbiter { get; init; }
 
+    /// <inheritdoc cref="ServerDescription.LacksStorage"/>
+    public bool LacksStorage { get; init; }
+
     /// <summary>True if the node's cluster has a primary for each of its shards.</summary>
     public bool HasShards { get; init; }
 
@@ -61,6 +64,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
 
     /// <summary>True if this primary stops committing when it cannot reach its replicas.</summary>
     public bool NeedsReplicas { get; init; }
+
+    /// <summary>True if, once this primary is down, each write must wait for a member that is delayed.</summary>
+    public bool SuccessorNeedsDelayed { get; init; }
 
     /// <summary>True if the server offered TLS to a client that only prefers it.</summary>
     public bool IsEncrypted { get; init; }

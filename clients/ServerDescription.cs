@@ -60,6 +60,12 @@ internal sealed record ServerDescription
     /// <summary>Set for a replica that does not have to be read-only.</summary>
     public SourceLink? Link { get; init; }
 
+    /// <summary>The time by which a replica is configured to stay behind its source. Zero if none is known.</summary>
+    public TimeSpan Delay { get; init; }
+
+    /// <summary>True if the server stores nothing, and only passes requests on to the other members.</summary>
+    public bool LacksStorage { get; init; }
+
     public Fact<string> DataDirectory { get; init; }
 
     /// <summary>False if the server holds its data only in memory and in occasional snapshots.</summary>

@@ -87,7 +87,7 @@ internal sealed class MongoHello(BsonDocument response)
             Term = term is null ? default(Fact<long>) : term.ToInt64(),
             Members = members.Where(member => member != self).ToArray(),
             Primaries = Primary is null ? [] : [new WritingServer(Primary, Primary)],
-            IsCoordinator = response.Contains("configsvr"),
+            IsCoordinator = response.Contains("configsvr"), Delay = DelayOf(response),
         };
     }
 
@@ -124,13 +124,31 @@ internal sealed class MongoHello(BsonDocument response)
         // The response omits hidden members, which may vote. A member without a vote may acknowledge a write in place
         // of a voter, so each raises the number that makes a majority by one.
         var size = members?.Sum(member => member["votes"].ToInt32() > 0 ? 1 : 2);
-        return new NodeSurvey($"{SetName} {response["hosts"]}", [.. concerns.Caveats(size, journalsMajority)])
+        List<Caveat> caveats = [.. concerns.Caveats(size, journalsMajority)];
+        var waitsForMajority = !caveats.Exists(caveat => caveat.Weakness == Weakness.LosesWrites);
+        return new NodeSurvey($"{SetName} {response["hosts"]}", caveats)
         {
+            SuccessorNeedsDelayed = waitsForMajority && members is not null && NeedsDelayedAfterLoss(members),
             Level = level, Members = members?.Count ?? Count("hosts") + Count("passives") + Count("arbiters"),
 
             // An arbiter votes, but cannot acknowledge a write in place of a member that is down.
             Voters = Count("arbiters") > 0 ? null : members?.Count(member => member["votes"].ToInt32() > 0),
         };
+    }
+
+    /// <summary>Reads the delay of a member. It had another name before version 5.0.</summary>
+    private static TimeSpan DelayOf(BsonDocument member) =>
+        TimeSpan.FromSeconds(member.GetValue("secondaryDelaySecs", member.GetValue("slaveDelay", 0)).ToDouble());
+
+    /// <summary>Returns true if, without the primary, the voters are a majority only with delayed ones.</summary>
+    private static bool NeedsDelayedAfterLoss(BsonArray members)
+    {
+        var voters = members.Cast<BsonDocument>().Where(member => member["votes"].ToInt32() > 0).ToList();
+        var holders = voters.FindAll(member => !member.GetValue("arbiterOnly", false).ToBoolean());
+        var delayed = holders.Count(member => DelayOf(member) > TimeSpan.Zero);
+        var majority = (voters.Count / 2) + 1;
+        var remaining = holders.Count - 1;
+        return remaining >= majority && remaining - delayed < majority;
     }
 
     private string? Text(string name) => response.GetValue(name, null)?.AsString;

@@ -22,10 +22,14 @@ internal static class MySqlDescriber
 
     public const string Replicas = "SHOW REPLICAS";
 
-    // The columns of the answer to Source are the same in MySQL and MariaDB.
+    // These columns of the answer to Source are the same in MySQL and MariaDB.
     private const int SourceHostColumn = 1;
     private const int IsApplyingColumn = 11;
     private const int SourceIdColumn = 39;
+
+    // Where MySQL has SQL_Delay, MariaDB has Using_Gtid, which is never a number.
+    private const int MySqlDelayColumn = 42;
+    private const int MariaDbDelayColumn = 47;
 
     public static async Task<ServerDescription> DescribeAsync(AskServer ask, Detail detail)
     {
@@ -91,8 +95,11 @@ internal static class MySqlDescriber
 
         var replicas = Unnamed(Number("Slaves_connected"));
         var source = status.Column(SourceHostColumn);
+        var delay = SqlAnswers.Number(status.Column(MySqlDelayColumn).Value)
+            ?? SqlAnswers.Number(status.Column(MariaDbDelayColumn).Value);
         return server with
         {
+            Delay = TimeSpan.FromSeconds(delay ?? 0),
             Source = !source.IsKnown && threads == 0 ? Unknown.NotReported : source,
             Members = replicas.IsKnown ? replicas
                 : (await ask(Replicas)).Then(text => Unnamed(SqlAnswers.RowsOf(text).Length)),

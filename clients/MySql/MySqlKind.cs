@@ -23,6 +23,7 @@ internal static class MySqlKind
         DirectoryPrefix = " --datadir[ =]", CatalogDatabase = "information_schema", CommitsAlone = true,
         DriversStayConnected = true,
         SourceVariables = ["MARIADB_MASTER_HOST", "MYSQL_MASTER_HOST"],
+        BootstrapOptions = ["--wsrep-new-cluster", "--wsrep_new_cluster"],
     });
 
     private static async Task ReadLoginsAsync(ContainerLogins logins)

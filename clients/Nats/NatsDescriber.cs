@@ -6,7 +6,7 @@ namespace Testbed.Clients.Nats;
 /// <summary>Describes a NATS server. Its role is that in the harness's bucket, which has its own leader.</summary>
 internal static class NatsDescriber
 {
-    /// <summary>The answer has the server's id, name and cluster, its peers, and the bucket's leader.</summary>
+    /// <summary>The answer has its id, name, cluster and use of JetStream, and the bucket's members.</summary>
     public const string Server = "SERVER";
 
     public static async Task<ServerDescription> DescribeAsync(AskServer ask, Detail _)
@@ -26,7 +26,7 @@ internal static class NatsDescriber
             return server;
         }
 
-        server = server with { Writers = WriterLayout.Forwarded };
+        server = server with { Writers = WriterLayout.Forwarded, LacksStorage = (bool?)info["jetstream"] == false };
         if ((string?)info["leader"] is not { } leader)
         {
             return server with { Role = new Unknown(Gap.NotReported, "the bucket is missing, or has no primary") };

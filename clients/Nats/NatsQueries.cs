@@ -64,6 +64,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         {
             Members = replicas, Voters = replicas, Defaults = replicas is null && isCluster ? ReplicasNote : null,
             Usual = NatsBucket.DirectGets(config, isCluster),
+            LacksStorage = link.Connection.ServerInfo is { JetStreamAvailable: false },
         };
     }, cancel);
 
@@ -98,7 +99,7 @@ internal sealed class NatsQueries(ExternalClientOptions options) : INodeQueries
         var info = link.Connection.ServerInfo;
         return new JsonObject
         {
-            ["id"] = info?.Id, ["name"] = info?.Name, ["cluster"] = info?.Cluster,
+            ["id"] = info?.Id, ["name"] = info?.Name, ["cluster"] = info?.Cluster, ["jetstream"] = info?.JetStreamAvailable,
             ["leader"] = (string?)group?["leader"], ["replicas"] = new JsonArray([.. replicas]),
         };
     }

@@ -11,6 +11,7 @@ internal static partial class PostgresCompanions
 
         // Patroni's examples use the first for HAProxy, and PgBouncer uses the second.
         ProxyPorts = [5000, 6432],
+        ManagersWithWitness = ["repmgrd"],
         SetUpPrograms = ["initdb", "pg_basebackup", "pg_autoctl", "repmgr"],
         BitnamiImages = ["postgresql", "pgpool", "pgbouncer"],
         RunsManager = RunsPatroni, RunsMonitor = RunsAutoFailoverMonitor, StateKeeperOfAsync = StateKeeperOfAsync,

@@ -22,8 +22,9 @@ internal static class PostgresDescriber
 
     public const string Standbys = Select + "pid, host(client_addr) " + PostgresSurvey.FromStandbys;
 
-    /// <summary>An ordinary user sees only the first column.</summary>
-    public const string Receiver = Select + "pid, to_hex(received_tli), sender_host FROM pg_stat_wal_receiver";
+    /// <summary>An ordinary user sees only the first column and the last, which is in milliseconds.</summary>
+    public const string Receiver = Select + "pid, to_hex(received_tli), sender_host, "
+        + "(SELECT setting FROM pg_settings WHERE name = 'recovery_min_apply_delay') FROM pg_stat_wal_receiver";
 
     public const string Directory = Select + "setting FROM pg_settings WHERE name = 'data_directory'";
 
@@ -72,6 +73,7 @@ internal static class PostgresDescriber
         {
             Term = receiver.Column(1).Then(Hexadecimal),
             Source = receiver.Column(2),
+            Delay = TimeSpan.FromMilliseconds(SqlAnswers.Number(receiver.Column(3).Value) ?? 0),
             Pending = receiver.Is("") ? "is a standby that is not connected to a primary" : null,
         };
     }
