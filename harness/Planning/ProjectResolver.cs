@@ -44,7 +44,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
             var found = await (needsStore ? resolver.SearchAllAsync(cancel) : resolver.SearchNamedAsync(given, cancel));
             if (!await wait.PausesAsync(resolver.LatecomersAmong(found, needsStore), cancel))
             {
-                return needsStore ? resolver.WithStore(found) : resolver.WithLogin(given, found);
+                return needsStore ? resolver.WithStore(found) : await resolver.WithLoginAsync(given, found);
             }
         }
     }
@@ -86,7 +86,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
     /// <summary>Asks the kind of server that <c>--nodes</c> names, if they may lack a login or be starting.</summary>
     private async Task<List<ProjectDatabase>> SearchNamedAsync(RunSpec given, CancellationToken cancel)
     {
-        if (MayNeedLogin(given))
+        if (await MayNeedLoginAsync(given))
         {
             return await SearchAsync(given, [], needsEntrances: true, cancel);
         }
@@ -96,8 +96,12 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         return mayBeStarting ? await SearchAsync(given, addresses, needsEntrances: false, cancel) : [];
     }
 
-    private bool MayNeedLogin(RunSpec given) => LoginIn(given).Password is null
-        && given.Get(Flags.Nodes)!.Addresses.All(address => new ContainerNames(all).At(address).Count > 0);
+    private async Task<bool> MayNeedLoginAsync(RunSpec given)
+    {
+        var addresses = given.Get(Flags.Nodes)!.Addresses;
+        return LoginIn(given).Password is null
+            && !(await Task.WhenAll(addresses.Select(new ContainerNames(all).IsInProjectAsync))).Contains(false);
+    }
 
     private RunSpec WithStore(List<ProjectDatabase> found)
     {
@@ -109,10 +113,17 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
 
         var service = ServiceEntry.In(all);
         found = service?.Entry!.Narrow(found, all) ?? found;
-        var advice = new ProjectAdvice(spec.Said, found, all.Any(each => each.IsProxy || each.IsSentinel));
+        var advice = new ProjectAdvice(spec.Said, found, all);
         var meant = ProjectDatabase.WithoutCaches(found);
         var caches = found.Except(meant).ToList();
-        if (meant.TrueForAll(each => each.IsSettled) && meant.FindAll(each => each.Named.Count > 0) is [var used])
+        var whyLeft = "is in no application's environment";
+        var testsFailovers = service is null && (spec.Get(Flags.Failovers) > 0 || spec.Has(Flags.Trigger));
+        if (testsFailovers && meant.FindAll(each => each.Members.Count > 1) is [{ IsSettled: true } replicated])
+        {
+            meant = [replicated];
+            whyLeft = "has no replica that could take over";
+        }
+        else if (meant.TrueForAll(each => each.IsSettled) && meant.FindAll(each => each.Named.Count > 0) is [var used])
         {
             meant = [used];
         }
@@ -137,6 +148,45 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         }
 
         List<string> notes = [$"found {database.Title}; the load goes {entrance.Words}"];
+        notes.AddRange(NotesOnEntrance(database, entrance));
+        if (database.Assistants.Count > 0)
+        {
+            var names = string.Join(", ", database.Assistants.Select(each => each.Node.ShortName));
+            notes.Add($"no data is stored in {names}, so the run tests only the other servers");
+        }
+
+        if (database.Sentinels is { } sentinels && service is null
+            && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
+        {
+            notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
+        }
+
+        notes.AddRange(absent.Select(line => $"WARNING: {line}, and is left out"));
+        foreach (var rest in found.Except(meant))
+        {
+            var why = caches.Contains(rest) ? "seems to be a cache" : whyLeft;
+            var offer = advice.Suits(rest) ? $"; to test it instead: {advice.CommandFor(rest, rest.Entrances[0])}" : "";
+            notes.Add($"{rest.Title} {why}{offer}");
+        }
+
+        var nodes = NodeChoice.Parse(database.UrlOf(entrance));
+        var completed = Completed(spec, database, nodes, entrance, notes);
+
+        // The survey of the run cannot rule out that a server which names no cluster is another node.
+        var hasDoubtful = found.Except(meant)
+            .Any(rest => rest.Server == database.Server && rest.Members.Any(each => each.Group is null));
+        if (hasDoubtful && service is null)
+        {
+            return completed.With(Flags.Containers, advice.ContainersOf(database));
+        }
+
+        return completed;
+    }
+
+    /// <summary>Says which other ways into the database the load does not take, and why.</summary>
+    private List<string> NotesOnEntrance(ProjectDatabase database, Entrance entrance)
+    {
+        List<string> notes = entrance.Application is null ? [.. database.Unused] : [];
         if (database.Unconfirmed is { } other && (entrance.IsDirect || entrance.Application is null))
         {
             notes.Add($"WARNING: {other.Source} names {other.Addresses[0]}, which was not seen to lead to the primary; "
@@ -158,22 +208,7 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
                 + "give its URL in --nodes");
         }
 
-        if (database.Sentinels is { } sentinels && service is null
-            && !entrance.Addresses.SequenceEqual(sentinels.Addresses))
-        {
-            notes.Add($"to follow the Sentinels instead: {advice.CommandFor(database, sentinels)}");
-        }
-
-        notes.AddRange(absent.Select(line => $"WARNING: {line}, and is left out"));
-        foreach (var rest in found.Except(meant))
-        {
-            var why = caches.Contains(rest) ? "seems to be a cache" : "is in no application's environment";
-            var offer = rest.IsSettled ? $"; to test it instead: {advice.CommandFor(rest, rest.Entrances[0])}" : "";
-            notes.Add($"{rest.Title} {why}{offer}");
-        }
-
-        var nodes = NodeChoice.Parse(database.UrlOf(entrance));
-        return Completed(spec, database, nodes, entrance, notes);
+        return notes;
     }
 
     /// <summary>Adds the files that could not be read, since one of them may have had the answer.</summary>
@@ -185,21 +220,23 @@ internal sealed class ProjectResolver(RunSpec spec, IReadOnlyList<NamedContainer
         return new UsageException(string.Join('\n', lines.Concat(files.Select(TableLayout.Printable))));
     }
 
-    private RunSpec WithLogin(RunSpec given, List<ProjectDatabase> found)
+    private async Task<RunSpec> WithLoginAsync(RunSpec given, List<ProjectDatabase> found)
     {
-        if (!MayNeedLogin(given))
+        if (!await MayNeedLoginAsync(given))
         {
             return spec;
         }
 
         var names = new ContainerNames(all);
-        var named = names.At(given.Get(Flags.Nodes)!.Addresses[0])[0];
-        var database = found.Find(each => each.Members.Concat(each.Routers).Any(member => member.Node.Id == named.Id)
-            || each.Fronts.Concat(each.Named).Any(front => names.At(front.Addresses[0]).Contains(named)));
+        var address = given.Get(Flags.Nodes)!.Addresses[0];
+        var named = names.At(address).FirstOrDefault();
+        var database = found.Find(each => each.Members.Concat(each.Routers).Any(member => member.Node.Id == named?.Id)
+            || each.Fronts.Concat(each.Named).Select(front => front.Addresses[0])
+                .Any(front => front == address || names.At(front).Exists(container => container == named)));
         database ??= found is [var only] ? only : null;
 
         // The run itself reports a login that is missing or refused.
-        var entrance = named.IsSentinel ? database?.Sentinels
+        var entrance = named is { IsSentinel: true } ? database?.Sentinels
             : database?.Named.FirstOrDefault(each => each.Addresses.SequenceEqual(given.Get(Flags.Nodes)!.Addresses));
         if (database is not { Refusal: null } || (entrance?.Login ?? database.Login) is not { } login
             || login is { User: null, Password: null })

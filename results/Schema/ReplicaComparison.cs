@@ -44,6 +44,10 @@ public enum ReplicaGapKind
     /// <summary>The node is running, but did not respond for some or all keys.</summary>
     [JsonStringEnumMemberName("silent")]
     Silent,
+
+    /// <summary>The node is configured to stay behind, so it is expected to differ.</summary>
+    [JsonStringEnumMemberName("delayed")]
+    Delayed,
 }
 
 /// <summary>A node that was partly or entirely excluded from the replica comparison.</summary>
@@ -55,6 +59,7 @@ public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
         ReplicaGapKind.Down => $"{Node} is down",
         ReplicaGapKind.NoMember => $"{Node} is not a member",
         ReplicaGapKind.CatchingUp => $"{Node} is still catching up",
+        ReplicaGapKind.Delayed => $"{Node} is delayed on purpose",
         _ => Invariant($"{Node} did not respond for {Keys:N0} of the keys"),
     };
 }
@@ -77,9 +82,10 @@ public sealed record ReplicaComparison(ReplicaState State)
     /// <summary>The reasons why nodes were not fully compared. Empty in runs from earlier releases.</summary>
     public IReadOnlyList<ReplicaGap> Gaps { get => field ?? []; init; }
 
-    /// <summary>True if every cluster member responded for every key.</summary>
+    /// <summary>True if every cluster member that should be up to date responded for every key.</summary>
     [JsonIgnore]
-    public bool IsComplete => Gaps.All(gap => gap.Kind == ReplicaGapKind.NoMember) && Unasked.Count == Gaps.Count;
+    public bool IsComplete =>
+        Gaps.All(gap => gap.Kind is ReplicaGapKind.NoMember or ReplicaGapKind.Delayed) && Unasked.Count == Gaps.Count;
 
     /// <summary>The nodes that returned a value with a bad checksum, even if all nodes returned that value.</summary>
     public IReadOnlyList<string> Corrupt { get => field ?? []; init; }

@@ -1,17 +1,26 @@
+using System.Net;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Options;
+using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Attached.Containers;
 
 /// <summary>The way to a database that an application has in the environment of its container.</summary>
 /// <param name="Source">The place, such as "DATABASE_URL of web".</param>
-/// <param name="Addresses">Each address names a container of the project.</param>
 /// <param name="Login">Null if the environment has no password.</param>
 internal sealed partial record AppConnection(string Source, IReadOnlyList<string> Addresses, FoundLogin? Login)
 {
+    /// <summary>The clause for an address that gets neither load nor login.</summary>
+    public const string Outside = "is not in the project";
+
     private const int MaxLength = 4096;
+
+    public required NamedContainer Container { get; init; }
+
+    /// <summary>True if neither its name nor its value shows that the variable is meant for a database.</summary>
+    public bool IsGuess { get; private init; }
 
     /// <summary>
     /// The settings that select the server or the data. Paths of certificates are those of a container.
@@ -30,10 +39,34 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
                let url = UrlIn(container, name, server, names)
                where url is not null
                let addresses = StoreUrl.WithPorts(url.Hosts, FormattableString.Invariant($"{defaultPort}"))
-               where addresses.Count > 0 && addresses.All(each => Forms.IsAddress(each) && names.At(each).Count > 0)
-               select Of(container, name, url, [.. addresses.Distinct()], server),
+               where addresses.Count > 0 && addresses.All(Forms.IsAddress)
+               let isKnown = addresses.Select(names.ByName).SelectMany(names.At).Any(each => each.MayLeadTo(server))
+               let isMeant = isKnown || StoreUrl.IsConnectionString(container.Variable(name)!) || IsFor(name, server)
+               let connection = Of(container, name, url, [.. addresses.Select(names.ByName).Distinct()], server)
+               select connection with { IsGuess = !isMeant },
         ];
     }
+
+    /// <summary>Returns why the load cannot use the addresses, or null if each is a container's or virtual.</summary>
+    public async Task<string?> WhyUnusableAsync(ContainerNames names)
+    {
+        foreach (var address in Addresses.Where(each => names.At(each).Count == 0))
+        {
+            if (await ContainerNames.WhyNotVirtualAsync(Container, address) is { } why)
+            {
+                return Unused(address, why);
+            }
+        }
+
+        return null;
+    }
+
+    public string Unused(string address, string why) =>
+        $"the load does not go to {NodePlace.HostOf(address)} ({Source}), which {why}";
+
+    private static bool IsFor(string variable, KnownServer server) =>
+        variable.Contains(server.Scheme.Name, StringComparison.OrdinalIgnoreCase)
+        || (server.Scheme.IsSql && SqlVariable().IsMatch(variable));
 
     private static StoreUrl? UrlIn(NamedContainer container, string name, KnownServer server, ContainerNames names)
     {
@@ -51,10 +84,14 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
             return url?.Scheme == server.Scheme ? url : null;
         }
 
-        // A bare host does not say which protocol it speaks.
-        var isKnown = names.Called(text.Split(':')[0]).Exists(each => each.MayLeadTo(server));
+        // A bare host does not say which protocol it speaks. An IP address that is no container's may be virtual.
+        var host = text.Split(':')[0];
+        var named = names.Called(host);
+        var mayBeVirtual = named.Count == 0 && IPAddress.TryParse(host, out _);
+        var isOtherWay = IsFor(name, server) && named.TrueForAll(each => each.MayBeApplication && each != container);
+        var mayLead = named.Exists(each => each.MayLeadTo(server)) || mayBeVirtual || isOtherWay;
         var hosts = StoreUrl.WithPorts([text], Beside(container, name, "PORT")?.Split(',')[0]);
-        return isKnown && name.EndsWith("HOST", StringComparison.Ordinal)
+        return mayLead && name.EndsWith("HOST", StringComparison.Ordinal)
             ? new StoreUrl(server.Scheme, hosts, new Dictionary<string, string>()) : null;
     }
 
@@ -84,6 +121,7 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
         string?[] kept = [server.DirectSetting, server.Sentinels?.Service, server.CatalogDatabase is null ? null : "database"];
         return new AppConnection(source, addresses, login.Password is null ? null : login)
         {
+            Container = container,
             Settings = url.Settings.Where(each => kept.Contains(each.Key)).ToDictionary(),
         };
 
@@ -99,4 +137,7 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
 
     [GeneratedRegex("[?&](?:host|port|directConnection|sentinel)", RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]
     private static partial Regex RoutingOption();
+
+    [GeneratedRegex("(?:^|_)(?:DB|DATABASE|SQL|PG|MARIADB)_?HOST$")]
+    private static partial Regex SqlVariable();
 }

@@ -13,6 +13,9 @@ internal sealed record Candidate(FoundNode Node, ServerDescription Server, bool 
     /// <summary>The id of the container that the server replicates, if its cluster is unknown.</summary>
     public string? SourceId { get; init; }
 
+    /// <summary>The group that the server assists without holding data, as a witness does. Otherwise null.</summary>
+    public string? AssistedGroup { get; init; }
+
     /// <summary>True for a replica that was not made read-only.</summary>
     public bool IsWritableReplica { get; init; }
 

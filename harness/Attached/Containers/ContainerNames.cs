@@ -1,4 +1,7 @@
+using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net;
+using System.Text.RegularExpressions;
 using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Attached.Containers;
@@ -6,6 +9,9 @@ namespace Testbed.Harness.Attached.Containers;
 /// <summary>Translates the names that containers have in their own networks into addresses for this machine.</summary>
 internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
 {
+    /// <summary>The address in the containers' own network for each one that was given to a client.</summary>
+    private readonly ConcurrentDictionary<string, string> _reached = new();
+
     /// <summary>True if the addresses must follow a container to another IP address.</summary>
     public bool MayMove { get; init; }
 
@@ -18,6 +24,32 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
     /// </summary>
     public static bool MayTakeAddresses(IEnumerable<NamedContainer> containers, IReadOnlyList<string> programs) =>
         containers.Any(each => each.HasRestartPolicy && !each.Runs(programs) && !each.IsCoordinator && !each.IsProxy);
+
+    /// <inheritdoc cref="IContainerDoor.WhyNotVirtualAsync"/>
+    public static async Task<string?> WhyNotVirtualAsync(NamedContainer user, string address) =>
+        IPEndPoint.TryParse(address, out var end) ? await user.Door.WhyNotVirtualAsync(end.Address)
+            : AppConnection.Outside;
+
+    /// <summary>Returns true if an address names a container, or is a virtual address of their network.</summary>
+    public async Task<bool> IsInProjectAsync(string address)
+    {
+        if (At(address).Count > 0)
+        {
+            return true;
+        }
+
+        var reasons = await Task.WhenAll(all.Select(each => WhyNotVirtualAsync(each, address)));
+        return reasons.Contains(null);
+    }
+
+    /// <summary>Replaces a container's own IP address with its name, which survives a restart.</summary>
+    public string ByName(string address) =>
+        IPEndPoint.TryParse(address, out var end) && Called($"{end.Address}") is [var only]
+            ? $"{only.Host}:{NodePlace.PortOf(address)}" : address;
+
+    /// <summary>Replaces the addresses that clients were given with the names that the user knows.</summary>
+    public string NameAddresses(string text) => _reached.Aggregate(text, (named, each) =>
+        Regex.Replace(named, $@"(?<![\w.]){Regex.Escape(each.Key)}(?!\d)", _ => each.Value));
 
     public Task<string> ReachAsync(FoundNode node) =>
         ReachAsync(all.First(each => each.Id == node.Id), node.Host, node.Port);
@@ -32,6 +64,13 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         if (Uri.CheckHostName(host) is UriHostNameType.IPv4 or UriHostNameType.IPv6)
         {
             return [];
+        }
+
+        // The Service that the user named has its own ports, even if a Pod has the same name.
+        if (ServiceEntry.In(all) is { Entry: { IsHeadless: false } entry } service && service.IsCalled(host)
+            && entry.Targets.Keys.Any(port => $"{port}" == NodePlace.PortOf(address)))
+        {
+            return [service];
         }
 
         // In a Pod, the port tells a Sentinel from the server beside it.
@@ -85,6 +124,11 @@ internal sealed class ContainerNames(IReadOnlyList<NamedContainer> all)
         return map;
     }
 
-    private Task<string> ReachAsync(NamedContainer container, string host, int port) =>
-        container.Door.ReachAsync(host, port, MayMove || (MayRestart && container.Door.HasRandomPort(port)));
+    private async Task<string> ReachAsync(NamedContainer container, string host, int port)
+    {
+        var mayMove = MayMove || (MayRestart && container.Door.HasRandomPort(port));
+        var address = await container.Door.ReachAsync(host, port, mayMove);
+        _reached[address] = FormattableString.Invariant($"{host}:{port}");
+        return address;
+    }
 }

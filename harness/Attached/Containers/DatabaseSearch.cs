@@ -16,12 +16,15 @@ internal sealed class DatabaseSearch(
     private readonly KnownServer _server = system.Client.Kind!.Server!;
     private readonly ContainerNames _names = new(all);
 
-    private List<AppConnection> Applications =>
-        field ??= AppConnection.AllIn(all, _server, system.Client.DefaultPort ?? 0);
+    /// <summary>The connections whose addresses are all in the project.</summary>
+    private readonly List<AppConnection> _applications = [];
+
+    /// <summary>A sentence for each other connection.</summary>
+    private readonly List<string> _unusable = [];
 
     private ServerInquiry Inquiry => field ??= new(system.WithRoles(), _names, null, time)
     {
-        FurtherLogins = [.. Applications.Where(StaysInProject).Select(each => each.Login).OfType<FoundLogin>()],
+        FurtherLogins = [.. _applications.Where(StaysInProject).Select(each => each.Login).OfType<FoundLogin>()],
     };
 
     /// <summary>Returns the programs whose servers only keep the state of another store's manager.</summary>
@@ -35,6 +38,7 @@ internal sealed class DatabaseSearch(
     /// <param name="addresses">The addresses that the options name.</param>
     public async Task<List<ProjectDatabase>> FindAsync(IReadOnlyList<string> addresses, CancellationToken cancel)
     {
+        await ReadApplicationsAsync();
         var search = new NodeSearch(system, addresses, time);
         var servers = search.ServersAmong(all).FindAll(each => each.Container.Runs(_server.Programs));
         var routers = search.RoutersAmong(all);
@@ -43,8 +47,14 @@ internal sealed class DatabaseSearch(
         var candidates = await Inquiry.AskAsync(
             [.. servers, .. routers], triesClient: hasPassword,
             login => Admits(login) || (routers.Count > 0 && login.Password is null), cancel);
-        return ProjectDatabase.Among(
-            _server, candidates[..servers.Count], candidates[servers.Count..], all.Any(each => each.IsChosen));
+        var holders = candidates[..servers.Count].FindAll(each => each.AssistedGroup is null);
+        var databases =
+            ProjectDatabase.Among(_server, holders, candidates[servers.Count..], all.Any(each => each.IsChosen));
+        return databases.ConvertAll(database => database with
+        {
+            Assistants = candidates.FindAll(
+                each => each.AssistedGroup is { } group && database.Members.Any(member => member.Group == group)),
+        });
     }
 
     public async Task<ProjectDatabase[]> WithEntrancesAsync(List<ProjectDatabase> databases, CancellationToken cancel)
@@ -69,6 +79,21 @@ internal sealed class DatabaseSearch(
         }));
     }
 
+    private async Task ReadApplicationsAsync()
+    {
+        foreach (var application in AppConnection.AllIn(all, _server, system.Client.DefaultPort ?? 0))
+        {
+            if (await application.WhyUnusableAsync(_names) is not { } why)
+            {
+                _applications.Add(application);
+            }
+            else if (!application.IsGuess)
+            {
+                _unusable.Add(why);
+            }
+        }
+    }
+
     private bool StaysInProject(AppConnection application) =>
         application.Addresses.SelectMany(_names.At).All(each => each.MayLeadTo(_server));
 
@@ -79,25 +104,32 @@ internal sealed class DatabaseSearch(
         ProjectDatabase database, NamedContainer service, CancellationToken cancel)
     {
         var entrance = await service.Entry!.EntranceAsync(service.Host, database, all, async port =>
-            database.TakesWritesAt(await SampleAsync(database, service, port, database.Login, cancel)));
+            database.TakesWritesAt(await SampleAsync(database, service, port, null, database.Login, cancel)));
         return entrance is null ? database : database with { Named = [entrance] };
     }
 
     private async Task<ProjectDatabase> WithNamedAsync(ProjectDatabase database, CancellationToken cancel)
     {
         List<Entrance> found = [];
-        foreach (var application in Applications)
+        List<string> unused = [.. _unusable];
+        foreach (var application in _applications)
         {
             var named = application.Addresses.SelectMany(_names.At).ToList();
             var isDirectOnly = application.Settings.GetValueOrDefault(_server.DirectSetting ?? "") == "true";
             var direct = database.EntranceAt(named.ConvertAll(each => each.Id), isDirectOnly);
-            var entrance = named.TrueForAll(each => each.IsSentinel) ? database.Sentinels
+            var entrance = named.Count > 0 && named.TrueForAll(each => each.IsSentinel) ? database.Sentinels
                 : direct ?? await ProxyEntranceAsync(database, application, cancel);
             if (entrance is not null)
             {
                 found.Add(entrance.NamedBy(application));
             }
-            else if (!named.Exists(each => each.Runs([.. _server.Programs, .. _server.Routers])))
+            else if (named.Exists(database.HasMember))
+            {
+                var why = database.Routers.Count > 0 ? "is behind a router" : "is not the primary";
+                unused.Add(application.Unused(application.Addresses[0], why));
+            }
+            else if (!application.IsGuess
+                && !named.Exists(each => each.Runs([.. _server.Programs, .. _server.Routers])))
             {
                 database = database with { Unconfirmed = application };
             }
@@ -108,12 +140,13 @@ internal sealed class DatabaseSearch(
         return database with
         {
             Named = [.. meant.DistinctBy(each => string.Join(',', each.Addresses.Order()))],
+            Unused = unused,
         };
     }
 
     /// <summary>
-    /// Returns the application's way through known proxies if it leads to the primary. Any other container gets no
-    /// login, since it may be a tunnel out of the project.
+    /// Returns the application's way through known proxies or virtual addresses, if it leads to the primary. Any other
+    /// container gets no login, since it may be a tunnel out of the project.
     /// </summary>
     private async Task<Entrance?> ProxyEntranceAsync(
         ProjectDatabase database, AppConnection application, CancellationToken cancel)
@@ -126,9 +159,7 @@ internal sealed class DatabaseSearch(
         FoundLogin?[] logins = application.Login is { } own && Admits(own) ? [database.Login, own] : [database.Login];
         foreach (var login in logins)
         {
-            var behind = await Task.WhenAll(application.Addresses.Select(address => SampleAsync(
-                database, _names.At(address)[0], int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture),
-                login, cancel)));
+            var behind = await Task.WhenAll(application.Addresses.Select(address => SampleAtAsync(address, login)));
             if (behind.Any(database.TakesWritesAt))
             {
                 var members = application.Addresses.Where((_, index) => database.Has(behind[index]));
@@ -137,13 +168,21 @@ internal sealed class DatabaseSearch(
         }
 
         return null;
+
+        Task<ServerDescription> SampleAtAsync(string address, FoundLogin? login)
+        {
+            var port = int.Parse(NodePlace.PortOf(address), CultureInfo.InvariantCulture);
+            return _names.At(address) is [var proxy, ..] ? SampleAsync(database, proxy, port, null, login, cancel)
+                : SampleAsync(database, application.Container, port, address, login, cancel);
+        }
     }
 
     private Task<ServerDescription> SampleAsync(
-        ProjectDatabase database, NamedContainer proxy, int port, FoundLogin? login, CancellationToken cancel)
+        ProjectDatabase database, NamedContainer proxy, int port, string? address, FoundLogin? login,
+        CancellationToken cancel)
     {
         var samples = database.Members.All(each => each.Leads) ? 1 : ProxySamples;
-        return Inquiry.SampleAsync(proxy, port, login, samples, database.TakesWritesAt, cancel);
+        return Inquiry.SampleAsync(proxy, port, address, login, samples, database.TakesWritesAt, cancel);
     }
 
     private bool LacksLog(Candidate member)
@@ -175,7 +214,7 @@ internal sealed class DatabaseSearch(
         }
 
         var behind = await Task.WhenAll(
-            ports.Select(each => SampleAsync(database, each.Proxy, each.Port, database.Login, cancel)));
+            ports.Select(each => SampleAsync(database, each.Proxy, each.Port, null, database.Login, cancel)));
         var addresses = ports.Where((_, index) => database.TakesWritesAt(behind[index]))
             .Select(each => $"{each.Proxy.Host}:{each.Port}");
         var responding = ports.Where((_, index) => behind[index].Silence is not { Gap: Gap.Unreachable });

@@ -24,6 +24,9 @@ internal sealed record FoundNode(string Id, string Name, int Port, string? Addre
     /// <summary>True if the node only votes. Such nodes come last, and get no requests for data.</summary>
     public bool IsArbiter { get; init; }
 
+    /// <inheritdoc cref="ServerDescription.Delay"/>
+    public TimeSpan Delay { get; init; }
+
     /// <summary>The login from a container that the server accepted, or null if it accepted the client's.</summary>
     public FoundLogin? Login { get; init; }
 
@@ -53,6 +56,9 @@ internal sealed record FoundContainers(
 
     /// <summary>The addresses of the load as the user knows them, or null if the client can reach each node.</summary>
     public string? Entrance { get; init; }
+
+    /// <summary>True if the load passes through a tunnel or a relay of the harness.</summary>
+    public bool IsRelayed { get; init; }
 
     /// <summary>True if a fault can be aimed at a leader. A store with shards has several.</summary>
     public bool HasLeader => Primary is not null || Writers is WriterLayout.Sharded or WriterLayout.Forwarded;

@@ -45,6 +45,27 @@ internal static class Grouping
         }
     }
 
+    /// <summary>Marks the servers that belong to a store, but hold none of its data.</summary>
+    /// <param name="isManaged">Returns true if a server's container runs a manager that may have a witness.</param>
+    public static List<Candidate> WithAssistants(List<Candidate> candidates, Predicate<Candidate> isManaged)
+    {
+        // repmgr records a witness in a database that the login may not read. But a witness is also the only kind of
+        // node that is created empty, so it shares its cluster id with no other server.
+        var managed = candidates.FindAll(isManaged).Where(each => each.Group is not null).ToLookup(each => each.Group);
+        var replicated = managed.Where(group => group.Count() > 1).Select(group => group.Key).ToList();
+        return candidates.ConvertAll(each =>
+        {
+            var isAlone = each is { Leads: true, Server.Members.Value: [] } && managed[each.Group].Count() == 1;
+            if (isAlone && replicated is [var witnessed])
+            {
+                return each with { AssistedGroup = witnessed };
+            }
+
+            var hasStore = candidates.Exists(other => other.Group == each.Group && !other.Server.LacksStorage);
+            return each.Server.LacksStorage && hasStore ? each with { AssistedGroup = each.Group } : each;
+        });
+    }
+
     /// <summary>Returns the servers of a router's shards, including hidden members, which it does not list.</summary>
     public static List<Candidate> Behind(ServerDescription router, List<Candidate> candidates)
     {

@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
 using Testbed.Harness.Stores;
@@ -48,6 +49,12 @@ internal interface IContainerDoor
 
     /// <summary>Returns true if a client's address is a tunnel of the harness into this container.</summary>
     bool IsTunnel(string address) => false;
+
+    /// <summary>
+    /// Returns null if an address that no container was given is in one of the project's own networks, and can be
+    /// reached from here. It is then a virtual address. Otherwise returns a clause that says why it cannot be used.
+    /// </summary>
+    Task<string?> WhyNotVirtualAsync(IPAddress address) => Task.FromResult<string?>(AppConnection.Outside);
 
     /// <summary>
     /// Returns the text of a small file in the container, or null if the platform finds none. Throws
@@ -163,6 +170,13 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
     }
 
     public bool Runs(IReadOnlyList<string> programs) => CommandsOf(programs).Any();
+
+    /// <summary>
+    /// Returns true if both the container's own command and a running process have an option. One that only a process
+    /// has was added by an entry point, which may do so just for the first start.
+    /// </summary>
+    public bool StartsAlwaysWith(string option) =>
+        Mentions(option) && Arguments.Any(word => word.Contains(option, StringComparison.Ordinal));
 
     /// <summary>Ends a name in Kubernetes at "svc", since each cluster chooses the domain that follows.</summary>
     public static string WithoutClusterDomain(string host) =>

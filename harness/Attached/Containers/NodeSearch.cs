@@ -34,6 +34,10 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         var service = ServiceEntry.In(all);
         var behind = service is not null && addresses.All(service.Door.IsTunnel) ? service.Entry!.Behind(all) : null;
         var members = Membership.Of(candidates, entries, areChosen, behind?.ConvertAll(each => each.Id));
+        if (members.Exists(each => each.AssistedGroup is null))
+        {
+            members.RemoveAll(each => each.AssistedGroup is not null);
+        }
 
         // Separate servers that began as copies of one data directory may still share their group.
         var leaders = members.FindAll(each => each.Leads);
@@ -53,11 +57,12 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         var others = all.Except(own).Where(each => !each.IsService).ToList();
         var neighbours = others.Where(each => !own.Exists(node => node.Pod is not null && node.Pod == each.Pod))
             .DistinctBy(each => each.Pod ?? each.Id);
-        var directories = candidates.Where(each => each.Server.IsCoordinator).Select(each => each.Node.Id);
+        var assistants = candidates.Where(each => each.Server.IsCoordinator || each.AssistedGroup is not null)
+            .Select(each => each.Node.Id);
         var primaries = isCircle ? await UsedAmongAsync(leaders, cancel) : leaders;
         return new FoundContainers(
             nodes, primaries is [var only] ? nodes.FindIndex(node => node.Id == only.Node.Id) : null,
-            [.. others.Where(each => each.IsCoordinator || directories.Contains(each.Id)).Select(each => each.Id)],
+            [.. others.Where(each => each.IsCoordinator || assistants.Contains(each.Id)).Select(each => each.Id)],
             [.. neighbours.Select(each => new Neighbour(each.Id, each.Name, each.ShortName))])
         {
             Writers = writers,

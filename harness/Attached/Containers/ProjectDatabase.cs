@@ -32,11 +32,17 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
     /// <summary>The routers of a sharded cluster. Clients must not bypass them.</summary>
     public IReadOnlyList<Candidate> Routers { get; init; } = [];
 
+    /// <summary>The servers that belong to the database, but hold none of its data. They get no faults.</summary>
+    public IReadOnlyList<Candidate> Assistants { get; init; } = [];
+
     /// <summary>The ways in that the project's applications name.</summary>
     public IReadOnlyList<Entrance> Named { get; init; } = [];
 
     /// <summary>An application's connection to a proxy that was not seen to lead to this database, or null.</summary>
     public AppConnection? Unconfirmed { get; init; }
+
+    /// <summary>A sentence for each other address of an application that the load cannot use.</summary>
+    public IReadOnlyList<string> Unused { get; init; } = [];
 
     /// <summary>The ports of proxies that lead to the primary.</summary>
     public IReadOnlyList<Entrance> Proxies { get; init; } = [];
@@ -107,8 +113,11 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
 
     public string Title => $"{Server.Scheme.Title} in {string.Join(", ", Members.Select(each => each.Node.ShortName))}";
 
-    /// <summary>The servers to which the load logs in. An arbiter has no users.</summary>
-    private IEnumerable<Candidate> Entries => Routers.Count > 0 ? Routers : Members.Where(each => !each.Node.IsArbiter);
+    /// <summary>
+    /// The servers to which the load logs in. An arbiter has no users, and a delayed member gets a new user late.
+    /// </summary>
+    private IEnumerable<Candidate> Entries => Routers.Count > 0 ? Routers : Members.Where(
+        each => !each.Node.IsArbiter && (each.Server.Refusal is null || each.Node.Delay == TimeSpan.Zero));
 
     // A replica that accepts writes would look like a second primary to the client.
     private Entrance Direct =>
@@ -169,6 +178,8 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
         return others.Exists(each => each.Server.IsCache is null) ? others : all;
     }
 
+    public bool HasMember(NamedContainer container) => Members.Any(each => each.Node.Id == container.Id);
+
     public bool Has(ServerDescription server) =>
         server.Process.IsKnown && Members.Any(each => each.Server.Process.Is(server.Process.Value));
 
@@ -189,7 +200,8 @@ internal sealed record ProjectDatabase(KnownServer Server, IReadOnlyList<Candida
         // A string that names only replicas is one for reads, unless the client finds the primary by itself.
         var followsMembers = Server.ClientsFollowMembers
             || named.Exists(each => each.Server.Writers == WriterLayout.Sharded);
-        if (named.Count > 0 && followsMembers && !isDirectOnly)
+        var namesAny = named.Count > 0 || Assistants.Any(each => ids.Contains(each.Node.Id));
+        if (namesAny && followsMembers && !isDirectOnly)
         {
             return Direct;
         }

@@ -63,17 +63,20 @@ internal sealed class ServerInquiry(
             var none = new Unknown(Gap.LoginRefused, "its container has no login of that user");
             return best ?? new Candidate(server.Node, ServerDescription.Of(none), Leads: false, none);
         }));
-        return Grouping.WithReplicas([.. candidates]);
+        var managed = servers.Where(each => each.Container.Runs(Server?.Companions.ManagersWithWitness ?? []));
+        return Grouping.WithAssistants(
+            Grouping.WithReplicas([.. candidates]), each => managed.Any(server => server.Node.Id == each.Node.Id));
     }
 
     /// <summary>Asks the server behind a port of a proxy for its role, on a new connection each time.</summary>
+    /// <param name="address">A virtual address that the container uses, or null to ask the container itself.</param>
     /// <param name="samples">The number of answers, unless one is not <paramref name="expected"/> before that.</param>
     /// <returns>The last answer.</returns>
     public async Task<ServerDescription> SampleAsync(
-        NamedContainer proxy, int port, FoundLogin? login, int samples, Func<ServerDescription, bool> expected,
-        CancellationToken cancel)
+        NamedContainer proxy, int port, string? address, FoundLogin? login, int samples,
+        Func<ServerDescription, bool> expected, CancellationToken cancel)
     {
-        await using var tunnel = proxy.Door.TunnelTo(new FoundNode(proxy.Id, proxy.Name, port, null), clientAddress);
+        await using var tunnel = proxy.Door.TunnelTo(new FoundNode(proxy.Id, proxy.Name, port, address), clientAddress);
         await tunnel.PrepareAsync();
 
         // The port may lead to a web server, which would log a password as a bad request.
@@ -113,7 +116,7 @@ internal sealed class ServerInquiry(
     {
         var asking = LoggedIn(system, node.Login);
         var server = await tunnel.DescribeAsync(asking, Detail.Full, cancel);
-        node = node with { IsArbiter = server.Role.Is(NodeRole.Arbiter) };
+        node = node with { IsArbiter = server.Role.Is(NodeRole.Arbiter), Delay = server.Delay };
         if ((container.HasTemporaryTmpfs || container.Pod is not null) && Server is not null)
         {
             node = node with { DataDirectory = server.DataDirectory.Value ?? container.ConfiguredDirectory(Server) };

@@ -1,5 +1,6 @@
 using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
@@ -19,6 +20,20 @@ internal static class ContainerSurvey
             MayMove = hasFaults && ContainerNames.MayTakeAddresses(all, programs),
             MayRestart = hasFaults,
         };
+        try
+        {
+            return await FindAsync(setup, all, names, hasFaults, time, cancel);
+        }
+        catch (AttachException e)
+        {
+            throw new AttachException(names.NameAddresses(e.Message));
+        }
+    }
+
+    private static async Task<StoreFacts> FindAsync(
+        StoreSetup setup, IReadOnlyList<NamedContainer> all, ContainerNames names, bool hasFaults, TimeProvider time,
+        CancellationToken cancel)
+    {
         var store = await ResolveNamesAsync(new StoreFacts(setup), all, names, time);
         store = await ExternalAttachment.ReachAsync(store, time, cancel);
         var search = new NodeSearch(store.System.WithRoles(), store.AttachTo, time);
@@ -29,18 +44,39 @@ internal static class ContainerSurvey
         }
 
         store = await ExternalAttachment.FindAsync(store, hasContainers: true, time, cancel);
-        return store with
+        var founders = hasFaults ? FounderWarnings(store, found, all) : [];
+        store = store with
         {
             System = WithLayout(store, found),
-            Containers = found with { Entrance = EntranceOf(setup, store, found) },
+            Containers = found with
+            {
+                Entrance = EntranceOf(setup, store, found), IsRelayed = Tunnelled(store, all).Count > 0,
+            },
             Nodes = found.Nodes.Count,
-            NodeNotes = [.. NotesOn(store, found, all), .. store.NodeNotes],
+            NodeNotes = [.. NotesOn(store, found, all), .. founders, .. store.NodeNotes],
         };
+        return store.WithDelays(found.Nodes.Select(node => (node.ShortName, node.Delay)), hasFaults);
+    }
+
+    private static IEnumerable<string> FounderWarnings(
+        StoreFacts store, FoundContainers found, IReadOnlyList<NamedContainer> all) =>
+        from container in all
+        where found.Nodes.Count > 1 && found.Nodes.Any(node => node.Id == container.Id)
+        from option in store.System.Client.Kind?.Server?.BootstrapOptions ?? []
+        where container.StartsAlwaysWith(option)
+        select $"WARNING: {container.ShortName} is started with {option}, so after a kill it will probably not rejoin "
+            + "its cluster; remove that option once the cluster exists";
+
+    private static List<NamedContainer> Tunnelled(StoreFacts store, IReadOnlyList<NamedContainer> all)
+    {
+        var setting = store.System.Client.Kind?.Server?.Sentinels?.AddressMap;
+        var mapped = store.ClientSettings.GetValueOrDefault(setting ?? "", "").Split(',', '=');
+        return [.. all.Where(each => store.AttachTo.Concat(mapped).Any(each.Door.IsTunnel))];
     }
 
     private static string? EntranceOf(StoreSetup setup, StoreFacts store, FoundContainers found)
     {
-        var hasAll = found.Nodes.All(node => node.IsArbiter || node.Address is not null);
+        var hasAll = found.Nodes.All(node => node.IsArbiter || node.Delay > TimeSpan.Zero || node.Address is not null);
         return hasAll || store.System.Facts.IsSharded || found.Writers == WriterLayout.Sharded
             ? null : string.Join(" and ", setup.AttachTo);
     }
@@ -124,8 +160,7 @@ internal static class ContainerSurvey
     {
         yield return found.Describe();
         var server = store.System.Client.Kind?.Server;
-        var mapped = store.ClientSettings.GetValueOrDefault(server?.Sentinels?.AddressMap ?? "", "").Split(',', '=');
-        var tunnelled = all.Where(each => store.AttachTo.Concat(mapped).Any(each.Door.IsTunnel)).ToList();
+        var tunnelled = Tunnelled(store, all);
         if (tunnelled.Count > 0 && found.Pods is not null)
         {
             yield return "the load passes through the API server and a relay Pod, so its latencies are not those of an "

@@ -73,6 +73,7 @@ internal static class ExternalAttachment
         List<NodeSurvey> surveys = [];
         Dictionary<string, string> primaries = [];
         Dictionary<string, NodeSurvey> standbys = [];
+        List<string> forwarders = [];
         foreach (var address in store.AttachTo)
         {
             using var limit = new TimeLimit(SilenceTimeout, probe.Time, cancel);
@@ -81,6 +82,7 @@ internal static class ExternalAttachment
                 var survey = await probe.SurveyAsync(address, limit.Token);
                 caveats.AddRange(survey?.Caveats.Select(caveat => caveat with { Why = Shown(caveat.Why) }) ?? []);
                 surveys.AddRange(survey is null ? [] : [survey]);
+                forwarders.AddRange(survey is { LacksStorage: true } ? [address] : []);
                 if (survey?.WriteGroup is { } group)
                 {
                     primaries.TryAdd(group, address);
@@ -133,6 +135,13 @@ internal static class ExternalAttachment
             store = store with { AttachTo = [.. store.AttachTo.Except([arbiter])], Nodes = store.Nodes - 1 };
         }
 
+        // Each address would count as a replica. Fault commands need the positions, though.
+        if (forwarders.Count > 0 && forwarders.Count < store.Nodes && store.System.FaultCommands.Count == 0)
+        {
+            notes.Add($"the load bypasses {string.Join(", ", forwarders)}, where no data is stored");
+            store = store.WithAddresses([.. store.AttachTo.Except(forwarders)], []);
+        }
+
         notes.AddRange(surveys.Select(survey => survey.Doubt).OfType<string>().Distinct());
         var attached = FoundConfiguration.Of(surveys, probe.ProvenSecurity);
         var defaults = surveys.Select(survey => survey.Defaults).OfType<string>().Distinct();
@@ -143,6 +152,7 @@ internal static class ExternalAttachment
             IsInMemory = surveys.Exists(survey => survey is { Level: Durability.Memory, HasLevelPerRequest: false }),
             HasShards = surveys.Exists(survey => survey.HasShards),
             NeedsReplicas = surveys.Exists(survey => survey.NeedsReplicas),
+            SuccessorNeedsDelayed = surveys.Exists(survey => survey.SuccessorNeedsDelayed),
             Usual = surveys.Find(survey => survey is { WriteGroup: not null, Usual: not null })?.Usual,
         };
 

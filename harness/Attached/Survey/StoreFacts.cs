@@ -1,5 +1,6 @@
 using Testbed.Checker;
 using Testbed.Clients;
+using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options.Parts;
 using Testbed.Results;
@@ -39,6 +40,12 @@ internal sealed record StoreFacts : StoreSetup
 
     /// <inheritdoc cref="NodeSurvey.NeedsReplicas"/>
     public bool NeedsReplicas { get; init; }
+
+    /// <inheritdoc cref="NodeSurvey.SuccessorNeedsDelayed"/>
+    public bool SuccessorNeedsDelayed { get; init; }
+
+    /// <summary>The names of the nodes that are configured to stay behind, by their numbers.</summary>
+    public IReadOnlyDictionary<int, string> Delayed { get; private init; } = new Dictionary<int, string>();
 
     /// <inheritdoc cref="Clients.NodeSurvey.HasShards"/>
     public bool HasShards { get; init; }
@@ -139,6 +146,24 @@ internal sealed record StoreFacts : StoreSetup
             ClientSettings = settings,
             Caveats = Usual.Caveat is null ? Caveats : [.. Caveats, Usual.Caveat],
             NodeNotes = [.. NodeNotes, Usual.Note],
+        };
+    }
+
+    /// <param name="nodes">The name of each node, with its <see cref="ServerDescription.Delay"/>.</param>
+    public StoreFacts WithDelays(IEnumerable<(string Name, TimeSpan Delay)> nodes, bool hasFaults)
+    {
+        var delayed = nodes.Index().Where(each => each.Item.Delay > TimeSpan.Zero).ToList();
+        var notes = delayed.ConvertAll(each => $"{each.Item.Name} (n{each.Index}) is configured to stay "
+            + $"{DurationText.Format((long)each.Item.Delay.TotalNanoseconds)} behind, so its data is not compared");
+        if (hasFaults && SuccessorNeedsDelayed)
+        {
+            notes.Add("WARNING: while the primary is down, a majority needs a delayed member, so writes will wait for it");
+        }
+
+        return this with
+        {
+            Delayed = delayed.ToDictionary(each => each.Index, each => each.Item.Name),
+            NodeNotes = [.. NodeNotes, .. notes],
         };
     }
 

@@ -1,7 +1,9 @@
+using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores.External;
 
 namespace Testbed.Harness.Attached.Survey;
 
@@ -45,6 +47,9 @@ internal static class StoreSurvey
             store = store with { NodeNotes = [string.Join(", ", names), .. store.NodeNotes] };
         }
 
-        return store;
+        var asked = store.AttachTo.Where(_ => store.Nodes > 1).ToList();
+        var servers = await Task.WhenAll(
+            asked.Select(address => store.System.DescribeServerAsync(address, Detail.Full, cancel)));
+        return store.WithDelays(asked.Zip(servers, (address, server) => (address, server.Delay)), hasFaults);
     }
 }

@@ -79,6 +79,45 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
     private async Task<bool> SharesNetworkAsync(UserContainer container) => engine.OwnContainer is { } own
         && (await UserContainer.InspectAsync(engine, own)).Networks.Intersect(container.Networks).Any(name => name != "bridge");
 
+    /// <summary>A network that is not the project's own bridge may hold any server, which must get no login.</summary>
+    private async Task<string?> WhyNotVirtualAsync(UserContainer container, IPAddress address)
+    {
+        foreach (var name in container.Networks)
+        {
+            var network = await Engine.CallAsync(c => engine.Client.Networks.InspectNetworkAsync(name, c));
+            if (!IsSpareAddress(address, network, container.Label(ContainerListing.ProjectLabel)))
+            {
+                continue;
+            }
+
+            var hasRoute = NodeTunnel.IsDirect(engine, container, access) || await SharesNetworkAsync(container);
+            return hasRoute ? null : "is a virtual address, and the harness has no direct access to the project's network";
+        }
+
+        return AppConnection.Outside;
+    }
+
+    /// <summary>Returns true if an address is in a bridge of the project, and Docker has given it to nobody.</summary>
+    internal static bool IsSpareAddress(IPAddress address, NetworkResponse network, string? project)
+    {
+        var isOwn = project is not null && network.Driver == "bridge"
+            && network.Labels?.Contains(new(ContainerListing.ProjectLabel, project)) == true;
+        var range = network.IPAM?.Config?.FirstOrDefault(
+            each => IPNetwork.TryParse(each.Subnet, out var subnet) && subnet.Contains(address));
+        if (!isOwn || range is null)
+        {
+            return false;
+        }
+
+        // The gateway is the engine's machine. Unless another is configured, it has the subnet's first address.
+        var first = IPNetwork.Parse(range.Subnet).BaseAddress.GetAddressBytes();
+        first[^1]++;
+        var taken = (network.Containers?.Values ?? [])
+            .SelectMany(each => (string?[])[each.IPv4Address, each.IPv6Address])
+            .Append(range.Gateway is [_, ..] gateway ? gateway : $"{new IPAddress(first)}");
+        return !taken.Any(each => each?.Split('/')[0] == $"{address}");
+    }
+
     private async Task<NodeTunnel> OpenAsync(UserContainer container, int port)
     {
         var node = new FoundNode(container.Id, container.Name, port, null);
@@ -142,6 +181,8 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
         public bool HasRandomPort(int port) => doors.HasRandomPort(container, port);
 
         public bool IsTunnel(string address) => doors._tunnelled.GetValueOrDefault(address) == container.Id;
+
+        public Task<string?> WhyNotVirtualAsync(IPAddress address) => doors.WhyNotVirtualAsync(container, address);
 
         public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) =>
             doors.TunnelTo(container, node, clientAddress);

@@ -12,7 +12,7 @@ namespace Testbed.Harness.Docker.Attached;
 internal static class ContainerListing
 {
     // Compose 1 and 2 name containers differently, but give them the same labels.
-    private const string ProjectLabel = "com.docker.compose.project";
+    public const string ProjectLabel = "com.docker.compose.project";
     private const string ServiceLabel = "com.docker.compose.service";
 
     /// <summary>Lists the containers in the order of their names.</summary>

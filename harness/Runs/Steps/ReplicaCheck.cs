@@ -50,11 +50,17 @@ internal static class ReplicaCheck
                 holders == 1 ? "the run knows only one node" : "the client cannot query individual nodes");
         }
 
+        if (holders - store.Delayed.Count < 2)
+        {
+            return ReplicaComparison.NotCompared("all replicas are delayed on purpose");
+        }
+
         var addresses = store.Containers is null ? cluster.NodeAddresses : [.. cluster.NodeAddresses.Take(holders)];
 
         // Another login could see other tables than the load did.
         var isBehindProxy = !addresses.SequenceEqual(cluster.Addresses);
-        if (isBehindProxy && store.Containers!.Nodes.Take(holders).Any(node => node.Login is not null))
+        var compared = store.Containers?.Nodes.Take(holders).Where(node => node.Delay == TimeSpan.Zero);
+        if (isBehindProxy && compared!.Any(node => node.Login is not null))
         {
             return ReplicaComparison.NotCompared("the nodes themselves do not accept the client's login");
         }
@@ -75,8 +81,8 @@ internal static class ReplicaCheck
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
-        var gaps = all.ConvertAll(
-            node => GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
+        var gaps = all.ConvertAll(node => store.Delayed.ContainsKey(node) ? ReplicaGapKind.Delayed
+            : GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
         var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);
         var probes = system.BuiltIn?.Connect(cluster.Addresses, load.Certificates);

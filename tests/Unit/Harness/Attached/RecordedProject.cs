@@ -1,3 +1,4 @@
+using System.Net;
 using System.Reflection;
 using System.Text.Json;
 using Testbed.Clients;
@@ -28,6 +29,9 @@ internal sealed record RecordedContainer(string Name, string Image, string[] Com
 
     /// <summary>For each port of a proxy, the containers that take turns behind it.</summary>
     public Dictionary<int, string[]> Backends { get; init; } = [];
+
+    /// <summary>A virtual address in the container's network. It leads to the container's backends.</summary>
+    public string? VirtualAddress { get; init; }
 
     /// <summary>The error of every question, or null.</summary>
     public Gap? Error { get; init; }
@@ -96,6 +100,9 @@ internal sealed class RecordedProject(Func<IEnumerable<RecordedContainer>> now) 
     private sealed class Door(RecordedContainer container, List<RecordedContainer> all) : IContainerDoor
     {
         public int? PortBehind(string address) => null;
+
+        public Task<string?> WhyNotVirtualAsync(IPAddress address) =>
+            Task.FromResult($"{address}" == container.VirtualAddress ? null : AppConnection.Outside);
 
         public INodeTunnel TunnelTo(FoundNode node, string? clientAddress)
         {

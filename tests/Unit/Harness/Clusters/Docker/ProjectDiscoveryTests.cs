@@ -206,6 +206,7 @@ public sealed class ProjectDiscoveryTests
         NamedContainer[] all = [Container("db", "postgres"), Container("web") with { Variables = variables.Split('|') }];
 
         var connections = AppConnection.AllIn(all, ClientKind.Postgres.Server!, 5432)
+            .Where(each => each.Addresses.All(address => new ContainerNames(all).At(address).Count > 0))
             .Select(each => $"{string.Join(',', each.Addresses)} {each.Login?.User}:{each.Login?.Password}/{each.Login?.Database}");
 
         Assert.Equal(found, string.Join(" | ", connections));
