@@ -47,6 +47,7 @@ public sealed class RunRecorder : IDisposable
     private LiveMetrics _live;
     private long[] _scratch = new long[1024];
     private long _clamped;
+    private long _writesWithoutConnection;
     private long _lastMeasuredEndNanos;
     private bool _finished;
 
@@ -66,6 +67,9 @@ public sealed class RunRecorder : IDisposable
         _log = new HistogramLog(directory.HistogramsPath, startedUtc);
         _live = _meter.Metrics;
     }
+
+    /// <summary>The writes so far that timed out in the client's own pool. <see cref="CountWrites"/> updates it.</summary>
+    public long WritesWithoutConnection => Volatile.Read(ref _writesWithoutConnection);
 
     /// <summary>The latest metrics for the status line. Thread-safe.</summary>
     public LiveMetrics Live => Volatile.Read(ref _live);
@@ -349,6 +353,11 @@ public sealed class RunRecorder : IDisposable
             var normal = _normal.Add(operation, latency, service);
             var counts = operation.Outcome.IsAnswer() ? _successes : _failures;
             counts[(int)operation.Type]++;
+            if (operation.EndedInQueue && !shed && OperationNames.IsWrite(OperationNames.Of(operation.Type)))
+            {
+                _writesWithoutConnection++;
+            }
+
             _pauses.Add(operation.IntendedNanos, operation.StartNanos);
             if (!operation.IsFill || !operation.Outcome.IsAnswer())
             {

@@ -106,9 +106,9 @@ internal sealed class FailoverSeries(
     private async Task<string?> RunRoundAsync(PlannedFault fault, CancellationToken cancel)
     {
         // Every later round follows the pause at the end of the previous one.
-        if (_round == 0 && !await AwaitServiceAsync(PauseNanos, NewDeadline(), cancel))
+        if (_round == 0 && await AwaitFirstServiceAsync(cancel) is { } unsteady)
         {
-            return $"writes did not succeed steadily {Within}";
+            return unsteady;
         }
 
         if (_round == 0 && app is not null && !await app.IsReadyAsync(cancel))
@@ -136,6 +136,33 @@ internal sealed class FailoverSeries(
         }
 
         return failure;
+    }
+
+    /// <summary>Waits for steady writes before the first fault, and says why there are none.</summary>
+    private async Task<string?> AwaitFirstServiceAsync(CancellationToken cancel)
+    {
+        var deadline = NewDeadline();
+        var trouble = new WriteTrouble(recording.Recorder, store.Containers?.IsRelayed == true);
+        while (!await AwaitServiceAsync(PauseNanos, Math.Min(deadline, Now + PauseNanos), cancel))
+        {
+            var news = trouble.Update();
+            if (trouble.IsHopeless)
+            {
+                return trouble.Description;
+            }
+
+            if (Now >= deadline)
+            {
+                return $"writes did not succeed steadily {Within}";
+            }
+
+            if (news is not null)
+            {
+                Tell($"no failover begins until writes are steady: {news}");
+            }
+        }
+
+        return null;
     }
 
     /// <summary>Takes the primary away until clients have moved, and brings it back.</summary>
@@ -227,16 +254,28 @@ internal sealed class FailoverSeries(
         // Clients still reach a primary that is cut off, so it gets the time to show whether it accepts writes.
         var steadyNanos = faults.FailoverBy == FaultKinds.Partition ? PauseNanos : SecondNanos;
         var included = faults.FailoverBy.EndsNode ? "restart" : "whole " + faults.FailoverBy;
-        var missed = store.Containers?.Entrance is { } entrance ? $"{entrance} did not follow" : "writes did not reach";
         return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
-            : $"{missed} the successor {witness.Shown(Round.Successor!)} {Within}, "
-                + $"so the outage includes the {included} of {OldPrimary}";
+            : $"{WhySuccessorFailed()} {Within}, so the outage includes the {included} of {OldPrimary}";
 
         bool HasResumed()
         {
             resumedNanos = leadsAgain() ? resumedNanos ?? Now : null;
             return Now - resumedNanos >= PauseNanos;
         }
+    }
+
+    private string WhySuccessorFailed()
+    {
+        var successor = $"the successor {witness.Shown(Round.Successor!)}";
+        if (store.SuccessorNeedsDelayed)
+        {
+            var delayed = string.Join(" or ", store.Delayed.Values.DefaultIfEmpty("member"));
+            return $"{successor} took writes, but without the delayed {delayed} it could not acknowledge them";
+        }
+
+        // A client that has every address does reach the successor, which may still wait for a replica.
+        return store.Containers?.Entrance is { } entrance ? $"{entrance} did not follow {successor}"
+            : $"writes did not succeed at {successor}";
     }
 
     private async Task<FaultRecord> HealAsync(FaultRecord record, CancellationToken cancel)

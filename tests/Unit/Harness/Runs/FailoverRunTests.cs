@@ -4,6 +4,7 @@ using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
+using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
@@ -97,6 +98,40 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Contains(
             $"for 1.00 s, and both accepted writes. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
             RunHeadline.Of(new Findings(run.Run with { Summary = split })).Whole, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData(true, 60, "pool_size")]
+    [InlineData(true, 8, null)]
+    [InlineData(false, 20, null)]
+    public void Only_a_pool_that_stays_full_ends_the_wait_for_steady_writes_early(
+        bool isPool, int seconds, string? remedy)
+    {
+        var begun = _time.GetTimestamp();
+        var operations = 0;
+        _store.Serve = async operation =>
+        {
+            await Task.Delay(TimeSpan.FromMilliseconds(1), _time);
+            var now = _time.GetElapsedTime(begun).TotalSeconds;
+            var isTroubled = now > 2 && now < seconds && ++operations % 3 == 0;
+            if (isTroubled || Leader() is null)
+            {
+                operation.EndedInQueue = isTroubled && isPool;
+                operation.CompleteAs(Outcome.Failed, reason: "an error");
+                return;
+            }
+
+            _store.Data.Submit(operation);
+        };
+
+        var run = Run("--failovers=1", "--failover-wait=40s");
+
+        Assert.Equal(remedy is null ? 1 : 0, run.Summary.Failovers!.Completed.Count);
+        if (remedy is not null)
+        {
+            Assert.InRange(run.Summary.MeasuredNs / Second, 5, 12);
+            Assert.Contains(remedy, run.Text.Split('\n')[0], StringComparison.Ordinal);
+        }
     }
 
     [Fact]
@@ -250,7 +285,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var run = Run("--failovers=1", "--failover-wait=10s");
 
-        Assert.Contains("Writes did not reach the successor n1", run.Text.Split('\n')[0], StringComparison.Ordinal);
+        Assert.Contains("Writes did not succeed at the successor n1", run.Text.Split('\n')[0], StringComparison.Ordinal);
     }
 
     [Fact]
