@@ -53,6 +53,9 @@ internal sealed record NodeSurvey(string? WriteGroup, IReadOnlyList<Caveat> Cave
     /// <summary>True if each request chooses its <see cref="Level"/>, so ours says nothing about other data.</summary>
     public bool HasLevelPerRequest { get; init; }
 
+    /// <summary>True if the node may not save the writes in its memory even when it is asked to stop.</summary>
+    public bool LosesAtShutdown { get; init; }
+
     /// <summary>The number of the store's members that the node knows of, including itself. Null if unknown.</summary>
     public int? Members { get; init; }
 

@@ -46,6 +46,7 @@ internal sealed class RespInfo(string text)
         return survey with
         {
             Level = level, Members = (int?)members, Following = info.OnlineReplicas,
+            LosesAtShutdown = level == Durability.Memory && (await TryAsync("CONFIG GET save")).Split('\n') is not [_, [_, ..]],
             NeedsReplicas = info.Number("min_slaves_good_slaves") is not null,
         };
 

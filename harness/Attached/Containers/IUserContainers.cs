@@ -53,6 +53,9 @@ internal interface IUserNodes : IAsyncDisposable
     /// <summary>Undoes a fault, without waiting for the store's server.</summary>
     Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel);
 
+    /// <summary>A node that its platform does not count as ready yet, or null.</summary>
+    int? UnreadyNode => null;
+
     /// <inheritdoc cref="ICluster.Flaws"/>
     IReadOnlyList<Cause> Flaws => [];
 

@@ -128,6 +128,9 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
     /// <summary>The logins that the platform keeps for its server, outside the container.</summary>
     public IReadOnlyList<FoundLogin> Logins { get; init; } = [];
 
+    /// <summary>The name of the only other server to which the platform sees it connected, or null.</summary>
+    public string? Upstream { get; init; }
+
     public bool IsService { get; init; }
 
     /// <summary>Null unless it is the Service of <c>--service</c>.</summary>

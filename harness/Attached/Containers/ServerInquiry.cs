@@ -124,6 +124,8 @@ internal sealed class ServerInquiry(
 
         var variables = (Server?.SourceVariables ?? []).Select(container.Variable).OfType<string>();
         var source = server.Cluster.IsKnown ? null : server.Source.Value ?? variables.FirstOrDefault();
+        var hidesSource = server is { Cluster.IsKnown: false, Source.Why.Gap: Gap.Denied };
+        source ??= hidesSource && server.Role.Is(NodeRole.Replica) ? container.Upstream : null;
         var failure = server.Pending is { } pending ? new Unknown(Gap.Starting, pending) : server.Silence;
         var candidate = new Candidate(node, server, server.Role.Is(NodeRole.Primary), Shown(failure))
         {

@@ -150,6 +150,7 @@ internal static class ExternalAttachment
             Caveats = [.. caveats.Distinct()], Remarks = notes, Attached = attached,
             NodeNotes = [.. store.NodeNotes, .. defaults.Select(Shown)],
             IsInMemory = surveys.Exists(survey => survey is { Level: Durability.Memory, HasLevelPerRequest: false }),
+            LosesAtShutdown = surveys.Exists(survey => survey.LosesAtShutdown),
             HasShards = surveys.Exists(survey => survey.HasShards),
             NeedsReplicas = surveys.Exists(survey => survey.NeedsReplicas),
             SuccessorNeedsDelayed = surveys.Exists(survey => survey.SuccessorNeedsDelayed),

@@ -38,6 +38,9 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>True if an attached server acknowledges the writes of all its users from memory.</summary>
     public bool IsInMemory { get; init; }
 
+    /// <inheritdoc cref="NodeSurvey.LosesAtShutdown"/>
+    public bool LosesAtShutdown { get; init; }
+
     /// <inheritdoc cref="NodeSurvey.NeedsReplicas"/>
     public bool NeedsReplicas { get; init; }
 
