@@ -2,6 +2,7 @@ using System.Net;
 using System.Security.Cryptography;
 using k8s;
 using k8s.Models;
+using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options;
@@ -24,8 +25,9 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
     /// renews the Pod's lease. Two copies of cat carry the data, since some builds of nc ignore that a server has
     /// closed. The key marks that end, which containerd would pass on only a second later.
     /// </summary>
-    internal const string Serve = """
+    internal const string Serve = $$"""
         exec 2>/dev/null 7<&0
+        {{NoDelay}}
         echo
         read -r key host port
         [ "$key" = "$KEY" ] || exit
@@ -33,7 +35,7 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
           while read -r _; do : >lease; echo; done
           exit
         fi
-        nc -w 10 "$host" "$port" -e sh -c '{ cat <&7; kill $$; } & exec cat >&7'
+        nc -w 10 "$host" "$port" -e sh -c '{{NoDelay}}; { cat <&7; kill $$; } & exec cat >&7'
         echo "$KEY"
         """;
 
@@ -47,7 +49,15 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
         while rm lease 2>/dev/null; do sleep 60 & wait $!; done
         """;
 
+    /// <summary>
+    /// Sets TCP_NODELAY on the socket of standard input. Otherwise the second packet of a reply waits 40 ms for a
+    /// delayed acknowledgement. nc has no such option, but ftpd sets it, and then exits because it cannot write its
+    /// greeting. It reads nothing before that. Without ftpd, the relay is only slower.
+    /// </summary>
+    private const string NoDelay = "ftpd 1</dev/null";
+
     private const string Part = "relay";
+    private const double AmpleCpus = 0.25;
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
     private static readonly TimeSpan RemovalTimeout = TimeSpan.FromSeconds(20);
 
@@ -63,49 +73,13 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
 
     public required Action<string> Warn { get; init; }
 
-    /// <param name="machines">The machines of the database, where a drain or its load could hit the relay too.</param>
-    public V1Pod Plan(IEnumerable<string> machines)
-    {
-        var pod = PodSpecs.Pod(new PodPlan
-        {
-            Cluster = _cluster, Name = Part, Container = Part, Labels = KubeLabels.Of(_cluster, ""),
-            Image = choice.RelayImage, NodeSelector = choice.Place.NodeSelector,
-            Command = ["sh", "-c", Listen, Part], Arguments = [.. Ports.Select(port => $"{port}")],
-            Environment = new Dictionary<string, string> { ["KEY"] = Key, ["SERVE"] = Serve },
-        });
-        pod.Spec.DnsPolicy = "ClusterFirst";
-        pod.Spec.Containers[0].Resources = new V1ResourceRequirements
-        {
-            Requests = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("100m"), ["memory"] = new("64Mi") },
-            Limits = new Dictionary<string, ResourceQuantity> { ["cpu"] = new("1"), ["memory"] = new("256Mi") },
-        };
-        var terms = machines.Distinct().Select(machine => new V1PreferredSchedulingTerm
-        {
-            Weight = 100,
-            Preference = new() { MatchFields = [new() { Key = "metadata.name", OperatorProperty = "NotIn", Values = [machine] }] },
-        });
-        pod.Spec.Affinity = new V1Affinity
-        {
-            NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [.. terms] },
-        };
-        return pod;
-    }
-
     /// <summary>Creates the Pod, and waits until it runs. Throws <see cref="KubeException"/>.</summary>
-    public async Task StartAsync(IEnumerable<string> machines, PodDirectory pods, CancellationToken cancel)
+    public async Task StartAsync(IReadOnlyList<V1Pod> database, PodDirectory pods, CancellationToken cancel)
     {
         KubeOwners.OfUser.Add(_cluster);
         _mayExist = true;
-        try
-        {
-            await KubeApi.CallAsync(
-                c => api.Client.CoreV1.CreateNamespacedPodAsync(Plan(machines), api.Namespace, cancellationToken: c));
-        }
-        catch (KubeException e)
-        {
-            throw new KubeException("cannot create the relay Pod: " + e.Cause);
-        }
-
+        await CreateAsync(database, pod => KubeApi.CallAsync(
+            c => api.Client.CoreV1.CreateNamespacedPodAsync(pod, api.Namespace, cancellationToken: c)));
         await foreach (var waited in TimeProvider.System.PollAsync(Poll, TimeSpan.MaxValue, cancel))
         {
             var pod = pods.Find(Name);
@@ -145,6 +119,92 @@ internal sealed class RelayPod(KubeApi api, ServiceChoice choice) : IAsyncDispos
             Warn($"could not delete the relay Pod {Name}: {e.Cause}; it stops by itself, and this removes it: "
                 + $"harness cluster prune --cluster kubernetes --namespace {api.Namespace}");
         }
+    }
+
+    /// <summary>Creates the first of the <see cref="Plans"/> that the cluster admits.</summary>
+    internal async Task CreateAsync(IReadOnlyList<V1Pod> database, Func<V1Pod, Task<V1Pod>> create)
+    {
+        string? refusal = null;
+        foreach (var plan in Plans(database))
+        {
+            try
+            {
+                var limits = (await create(plan)).Spec.Containers[0].Resources?.Limits;
+                if (limits is not null && limits.TryGetValue("cpu", out var cpus) && cpus.ToDouble() < AmpleCpus)
+                {
+                    Warn($"WARNING: the namespace limits the relay to {cpus} CPU, which may delay the load");
+                }
+
+                return;
+            }
+            catch (KubeException e)
+            {
+                refusal = e.Cause;
+                if (e.Status is not (HttpStatusCode.Forbidden or HttpStatusCode.UnprocessableEntity))
+                {
+                    break;
+                }
+            }
+        }
+
+        throw new KubeException("cannot create the relay Pod: " + refusal);
+    }
+
+    private static long? UserOf(V1Pod pod) =>
+        pod.Spec.Containers[0].SecurityContext?.RunAsUser ?? pod.Spec.SecurityContext?.RunAsUser;
+
+    private static Dictionary<string, ResourceQuantity> Amounts(string cpus, string memory) =>
+        new() { ["cpu"] = new(cpus), ["memory"] = new(memory) };
+
+    /// <summary>
+    /// Returns the Pods to try, the best first. Only the cluster knows what its quotas and policies admit.
+    /// </summary>
+    /// <param name="database">The Pods of the database, which the cluster has admitted and scheduled.</param>
+    private IEnumerable<V1Pod> Plans(IReadOnlyList<V1Pod> database)
+    {
+        // OpenShift admits only the users of the namespace's range, and chooses one if the Pod names none.
+        var theirs = database.Select(UserOf).Where(user => user > 0).Take(1);
+        long?[] users = [ContainerLayout.UserId, .. theirs, null];
+
+        // Without any resources, the defaults of a LimitRange apply.
+        V1ResourceRequirements?[] sizes =
+        [
+            new() { Requests = Amounts("100m", "64Mi"), Limits = Amounts("1", "256Mi") }, null,
+            new() { Limits = Amounts("250m", "64Mi") }, new() { Limits = Amounts("50m", "32Mi") },
+        ];
+        return users.Distinct().SelectMany(_ => sizes, (user, size) => Plan(database, user, size));
+    }
+
+    private V1Pod Plan(IReadOnlyList<V1Pod> database, long? user, V1ResourceRequirements? size)
+    {
+        var pod = PodSpecs.Pod(new PodPlan
+        {
+            Cluster = _cluster, Name = Part, Container = Part, Labels = KubeLabels.Of(_cluster, ""),
+            Image = choice.RelayImage, NodeSelector = choice.Place.NodeSelector,
+            Command = ["sh", "-c", Listen, Part], Arguments = [.. Ports.Select(port => $"{port}")],
+            Environment = new Dictionary<string, string> { ["KEY"] = Key, ["SERVE"] = Serve },
+        });
+        var security = pod.Spec.SecurityContext;
+        security.RunAsUser = security.RunAsGroup = security.FsGroup = user;
+        pod.Spec.DnsPolicy = "ClusterFirst";
+        pod.Spec.Containers[0].Resources = size;
+
+        // All machines may be tainted. Those that run the database are then the only ones known to be usable.
+        var tolerations = database.SelectMany(each => each.Spec.Tolerations ?? []);
+        pod.Spec.Tolerations = [.. tolerations.DistinctBy(each => KubernetesJson.Serialize(each))];
+
+        // Other machines are preferred, since a drain or the database's load could hit the relay too.
+        var machines = database.Select(each => each.Spec.NodeName).OfType<string>();
+        var terms = machines.Distinct().Select(machine => new V1PreferredSchedulingTerm
+        {
+            Weight = 100,
+            Preference = new() { MatchFields = [new() { Key = "metadata.name", OperatorProperty = "NotIn", Values = [machine] }] },
+        });
+        pod.Spec.Affinity = new V1Affinity
+        {
+            NodeAffinity = new() { PreferredDuringSchedulingIgnoredDuringExecution = [.. terms] },
+        };
+        return pod;
     }
 
     /// <summary>Returns true if the Pod no longer exists.</summary>

@@ -4,9 +4,14 @@ using System.Net.Sockets;
 using System.Net.WebSockets;
 using System.Text;
 using CsCheck;
+using k8s;
+using k8s.Models;
 using Testbed.Faults;
+using Testbed.Harness.Clusters;
+using Testbed.Harness.Kubernetes;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Kubernetes.Relays;
+using Testbed.Harness.Options;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Stores.External;
 using Testbed.Results;
@@ -104,7 +109,8 @@ public sealed class RelayTests
     [Theory]
     [InlineData(Key, "\npong" + Key + "\n")]
     [InlineData("another", "\n")]
-    public async Task The_script_relays_only_with_the_key_and_marks_the_servers_end(string key, string expected)
+    public async Task The_script_relays_only_with_the_key_without_delay_and_marks_the_servers_end(
+        string key, string expected)
     {
         using var directory = new ScratchDirectory();
         using var server = Listening();
@@ -115,6 +121,15 @@ public sealed class RelayTests
         };
         start.Environment["PATH"] = directory.FullPath + ":" + start.Environment["PATH"];
         File.CreateSymbolicLink(Path.Combine(directory.FullPath, "nc"), ProgramSearch.Find("busybox", "/")!);
+
+        // The stand-in notes its input if it is called so that the real program would exit without reading.
+        var ftpd = Path.Combine(directory.FullPath, "ftpd");
+        await File.WriteAllTextAsync(ftpd, "#!/bin/sh\n/bin/echo 220 || readlink /proc/$$/fd/0 >>sockets\n", Cancel);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(ftpd, UnixFileMode.UserRead | UnixFileMode.UserExecute);
+        }
+
         using var relay = Process.Start(start)!;
         using var client = await harness.AcceptTcpClientAsync(Cancel);
 
@@ -132,6 +147,43 @@ public sealed class RelayTests
         await relay.WaitForExitAsync(Cancel);
         Assert.Equal(expected, Encoding.ASCII.GetString(received));
         Assert.False(server.Pending());
+        var undelayed = await File.ReadAllLinesAsync(Path.Combine(directory.FullPath, "sockets"), Cancel);
+        Assert.Equal(key == Key ? 2 : 1, undelayed.Distinct().Count(link => link.StartsWith("socket:", StringComparison.Ordinal)));
+    }
+
+    /// <param name="user">The only user that a policy admits, or null for any. 0 means that it must choose.</param>
+    /// <param name="cpus">The highest limit that a quota or a LimitRange admits.</param>
+    /// <param name="hasDefaults">True if a LimitRange fills in a missing limit.</param>
+    [Theory]
+    [InlineData(null, 8, false, "65532 1")]
+    [InlineData(null, 0.5, true, "65532 ")]
+    [InlineData(null, 0.5, false, "65532 250m")]
+    [InlineData(null, 0.1, false, "65532 50m with a warning")]
+    [InlineData(1000680000L, 8, false, "1000680000 1")]
+    [InlineData(0L, 0.5, false, " 250m")]
+    [InlineData(null, 0.01, false, "cannot create the relay Pod: refused")]
+    public async Task The_relay_is_the_best_Pod_that_the_cluster_admits_and_tolerates_what_the_database_does(
+        long? user, double cpus, bool hasDefaults, string expected)
+    {
+        var database = KubernetesYaml.Deserialize<V1Pod>(
+            "spec: {tolerations: [{key: arch, value: arm64}], containers: [{name: db, securityContext: {runAsUser: 1000680000}}]}");
+        var outcome = "";
+        var relay = new RelayPod(null!, new ServiceChoice("shop", new KubePlace(), "busybox", false))
+        {
+            Warn = _ => outcome += " with a warning",
+        };
+
+        var failure = await Record.ExceptionAsync(() => relay.CreateAsync([database, database], pod =>
+        {
+            var (asked, limit) = (pod.Spec.SecurityContext.RunAsUser, pod.Spec.Containers[0].Resources?.Limits["cpu"]);
+            var fits = limit is null ? hasDefaults : limit.ToDouble() <= cpus;
+            Assert.Equal("arch", Assert.Single(pod.Spec.Tolerations).Key);
+            outcome = $"{asked} {limit}";
+            return fits && (user is null || user == (asked ?? 0))
+                ? Task.FromResult(pod) : throw new KubeException("refused", HttpStatusCode.Forbidden);
+        }));
+
+        Assert.Equal(expected, failure?.Message ?? outcome);
     }
 
     private static string PortOf(TcpListener listener) => $"{((IPEndPoint)listener.LocalEndpoint).Port}";
