@@ -44,8 +44,12 @@ internal sealed partial class StartWait(TimeProvider time, Action<string> say)
             var twins = running.FindAll(each => each.Image is not null && each.Image == container.Image);
             var words = container.Arguments.SelectMany(word => word.Split(' ', '\n')).Select(CommandLines.ProgramOf);
             var hasOnlyOptions = container.Arguments is [_, ['-', '-', ..], ..];
+
+            // A sidecar's script may name the server beside it, for example to send it a signal.
+            var beside = running.FindAll(each => each.Pod is not null && each.Pod == container.Pod);
+            var absent = words.Intersect(awaited).Where(word => !beside.Exists(each => each.Runs([word])));
             return twins.Exists(twin => twin.Arguments.SequenceEqual(container.Arguments))
-                || (twins.Count > 0 && (hasOnlyOptions || words.Any(awaited.Contains)));
+                || (twins.Count > 0 && (hasOnlyOptions || absent.Any()));
         }
     }
 

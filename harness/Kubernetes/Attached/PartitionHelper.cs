@@ -27,7 +27,7 @@ internal sealed class PartitionHelper(KubeApi api, PodDirectory pods, PodDoors d
         }
         catch (KubeException e) when (!e.MayPass)
         {
-            return $"it needs an ephemeral container with NET_ADMIN, but {e.Cause}; use delete";
+            return $"it needs an ephemeral container with NET_ADMIN, but {e.Cause}; have it allowed";
         }
     }
 

@@ -7,6 +7,7 @@ using k8s.Models;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Kubernetes.Relays;
+using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
 
 namespace Testbed.Harness.Kubernetes.Attached;
@@ -25,7 +26,7 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, RelayClient relay
     public async Task<PodInside?> LookAsync(V1Pod pod, string container)
     {
         var (answers, _) = await RunAsync(pod.Name(), container, PodScripts.Look);
-        if (answers is not [var commands, var variables, var timeout])
+        if (answers is not [var commands, var variables, var timeout, var sockets])
         {
             return null;
         }
@@ -33,7 +34,17 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, RelayClient relay
         var lines = commands.Split(PodScripts.ProcessSeparator).Select(words => words.Replace('\0', ' ').Trim());
         return new PodInside(
             [.. lines.Where(line => line.Length > 0)], variables.Split('\0', StringSplitOptions.RemoveEmptyEntries),
-            timeout.Length > 0);
+            timeout.Length > 0)
+        {
+            Sockets = [.. OpenSocket.In(sockets)],
+        };
+    }
+
+    /// <summary>Returns null if the container has no shell. Throws <see cref="KubeException"/>.</summary>
+    public async Task<PodFiles?> FilesAsync(V1Pod pod, string container)
+    {
+        var (answers, _) = await RunAsync(pod.Name(), container, PodScripts.Files);
+        return answers is [var mounts, var links] ? PodFiles.Parse(mounts, links) : null;
     }
 
     public async Task<IReadOnlyDictionary<string, string>> SecretAsync(string name)
@@ -50,7 +61,7 @@ internal sealed class PodDoors(KubeApi api, PodDirectory pods, RelayClient relay
         }
     }
 
-    public IContainerDoor To(V1Pod pod, string container)
+    public IContainerDoor To(V1Pod pod, string? container)
     {
         pods.Follow(pod);
         return new Door(this, new Target(pod.Name()), container);

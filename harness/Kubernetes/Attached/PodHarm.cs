@@ -1,3 +1,4 @@
+using System.Globalization;
 using k8s.Models;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
@@ -5,6 +6,22 @@ using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Kubernetes.Pods;
 
 namespace Testbed.Harness.Kubernetes.Attached;
+
+/// <summary>The file system of a running container.</summary>
+/// <param name="Mounts">The paths of its writable mounts.</param>
+/// <param name="Used">The working directories and open files of its processes, as far as they can be seen.</param>
+internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used)
+{
+    /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>
+    public static PodFiles Parse(string mounts, string links) => new(
+        [
+            .. from line in mounts.Split('\n')
+               let columns = line.Split(' ')
+               where columns is [_, _, _, ['r', 'w', ..], ..]
+               select columns[1].Replace(@"\040", " ", StringComparison.Ordinal),
+        ],
+        [.. links.Split('\n').Select(line => line.Split(" -> ")[^1]).Where(path => path.StartsWith('/'))]);
+}
 
 /// <summary>
 /// Refuses the faults that would do lasting harm to a user's Pod, or would not be what their name says.
@@ -15,25 +32,24 @@ internal static class PodHarm
     private static readonly string[] Inits =
         ["tini", "tini-static", "dumb-init", "catatonit", "docker-init", "runsvdir", "s6-svscan", "sh", "bash"];
 
-    /// <summary>Returns a clause with the reason and a fault that the Pod does allow, or null.</summary>
-    /// <param name="inside">Null if the node's container has no shell.</param>
-    public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside)
-    {
-        if (Reason(kind, pod, node, inside) is not { } reason)
-        {
-            return null;
-        }
-
-        var other = Array.Find([FaultKinds.Delete, FaultKinds.Pause], each => Reason(each, pod, node, inside) is null);
-        return $"{reason}, or " + (other is null ? "cause the failover with --trigger" : $"use {other} instead");
-    }
-
     /// <summary>Returns true if the data are in a directory of the machine, to which the Pod need not return.</summary>
     public static bool MayLeaveData(V1Pod pod, FoundNode node) =>
-        WhyDataIsLost(pod, node, volume => volume.HostPath is null) is not null;
+        WhyDataIsLost(pod, node, files: null, volume => volume.HostPath is null) is not null;
+
+    /// <summary>Returns a reason and its remedy if the Pod's replacement would differ from it, or null.</summary>
+    public static string? WhyUpgraded(V1Pod pod, V1StatefulSet set)
+    {
+        // A rolling update spares the Pods below its partition.
+        var ordinal = int.Parse(pod.Name().Split('-')[^1], CultureInfo.InvariantCulture);
+        var isSpared = ordinal - (set.Spec.Ordinals?.Start ?? 0) < set.Spec.UpdateStrategy?.RollingUpdate?.Partition;
+        var next = isSpared ? set.Status?.CurrentRevision : set.Status?.UpdateRevision;
+        return next is null || next == pod.GetLabel("controller-revision-hash") ? null
+            : "its StatefulSet has an update pending, which the replacement would get for good; finish or undo that update";
+    }
 
     /// <summary>Returns the reason and the change of the Pod that would allow the fault, or null.</summary>
-    private static string? Reason(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside)
+    /// <param name="inside">Null if the node's container has no shell, as is <paramref name="files"/>.</param>
+    public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside, PodFiles? files = null)
     {
         if (kind == FaultKinds.Partition)
         {
@@ -42,7 +58,7 @@ internal static class PodHarm
 
         if (kind == FaultKinds.Delete)
         {
-            return WhyNoDeletion(pod, node);
+            return WhyNoDeletion(pod, node, files);
         }
 
         if (WhyNoSignals(pod, inside) is { } why)
@@ -55,18 +71,18 @@ internal static class PodHarm
             return null;
         }
 
-        return pod.Spec.RestartPolicy is null or "Always" ? WhyDataIsLost(pod, node, _ => true)
+        return pod.Spec.RestartPolicy is null or "Always" ? WhyDataIsLost(pod, node, files, _ => true)
             : "its restart policy may leave it down; set that to Always";
     }
 
-    private static string? WhyNoDeletion(V1Pod pod, FoundNode node)
+    private static string? WhyNoDeletion(V1Pod pod, FoundNode node, PodFiles? files)
     {
         if (PodDirectory.ControllerOf(pod) is not { } controller)
         {
             return "it has no controller, so nothing would replace it; run it in a StatefulSet";
         }
 
-        if (WhyDataIsLost(pod, node, OutlivesPod) is { } why)
+        if (WhyDataIsLost(pod, node, files, OutlivesPod) is { } why)
         {
             return why;
         }
@@ -95,7 +111,7 @@ internal static class PodHarm
     }
 
     /// <param name="survives">Returns true if the fault leaves a volume's files in place.</param>
-    private static string? WhyDataIsLost(V1Pod pod, FoundNode node, Func<V1Volume, bool> survives)
+    private static string? WhyDataIsLost(V1Pod pod, FoundNode node, PodFiles? files, Func<V1Volume, bool> survives)
     {
         const string remedy = "keep its data on a persistent volume";
         if (node.IsArbiter)
@@ -104,29 +120,45 @@ internal static class PodHarm
         }
 
         var container = pod.Spec.Containers.First(each => each.Name == PodListing.PartsOf(node.Id).Container);
-        var mounts = (
-            from mount in container.VolumeMounts ?? []
+        var planned = container.VolumeMounts ?? [];
+        var volumes =
+            from mount in planned
             join volume in pod.Spec.Volumes ?? [] on mount.Name equals volume.Name
             where mount.ReadOnlyProperty != true
             where volume is { Secret: null, ConfigMap: null, Projected: null, DownwardAPI: null }
-            orderby mount.MountPath.Length descending
-            select (Path: mount.MountPath, IsKept: survives(volume))).ToList();
+            select (Path: mount.MountPath, IsKept: survives(volume));
+
+        // The runtime mounts an empty directory at each VOLUME of the image, even inside one of the Pod's volumes.
+        var ofImage = (files?.Mounts ?? []).Except(planned.Select(mount => mount.MountPath.TrimEnd('/')))
+            .Where(path => volumes.Any(volume => DataPlaces.IsIn(path, volume.Path))).ToList();
+        var mounts = volumes.Concat(ofImage.Select(path => (Path: path, IsKept: false)))
+            .OrderByDescending(mount => mount.Path.Length).ToList();
         if (node.DataDirectory is ['/', ..] data)
         {
-            return mounts.Find(mount => DataPlaces.IsIn(data, mount.Path)).IsKept ? null
-                : $"its data in {data} would go with it; {remedy}";
+            var holder = MountOf(data);
+            return holder.IsKept ? null : $"its data in {data} would go with it; {RemedyFor(holder.Path)}";
         }
 
-        // Without the directory, the data may be in any volume that is not meant for sockets or temporary files.
-        var candidates = mounts.FindAll(
-            mount => !DataPlaces.IsTemporary(mount.Path) && !DataPlaces.IsScratch(mount.Path));
+        // Without the directory, the data may be in any volume that is not meant for sockets, logs or temporary files.
+        var candidates = mounts.FindAll(mount => !DataPlaces.IsTemporary(mount.Path)
+            && !DataPlaces.IsScratch(mount.Path) && !DataPlaces.IsIn(mount.Path, "/var/log"));
+        if (candidates.Intersect((files?.Used ?? []).Select(MountOf)).ToList() is [_, ..] used)
+        {
+            candidates = used;
+        }
+
         if (candidates.Count == 0)
         {
             return $"it has no volume, so its data would go with it; {remedy}";
         }
 
         return candidates.Find(mount => !mount.IsKept).Path is { } lost
-            ? $"its files in {lost} would go with it, and may be its data; {remedy}" : null;
+            ? $"its files in {lost} would go with it, and may be its data; {RemedyFor(lost)}" : null;
+
+        (string Path, bool IsKept) MountOf(string path) => mounts.Find(mount => DataPlaces.IsIn(path, mount.Path));
+
+        string RemedyFor(string mount) =>
+            ofImage.Contains(mount) ? $"a VOLUME of its image hides the Pod's, so mount that at {mount}" : remedy;
     }
 
     // An inline CSI volume and an ephemeral claim belong to their Pod, as an emptyDir does.

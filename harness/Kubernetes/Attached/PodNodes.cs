@@ -11,6 +11,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<UserPod> nodes, PodFaults faults)
     : IUserNodes
 {
+    private readonly PodReadiness _readiness = new();
     private bool _wasLost;
 
     public required Action<string> Warn { get; init; }
@@ -44,6 +45,8 @@ internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<Use
     public IReadOnlyList<Cause> Flaws => !relay.IsLost ? []
         : [new(CauseKind.ClientFailed, $"the harness lost its relay Pod, so the run says nothing about the store: {relay.Failure}")];
 
+    public int? UnreadyNode => _readiness.Awaited([.. nodes.Select(node => node.Current)], DateTime.UtcNow);
+
     public IReadOnlyList<Period> TakeStalls() => relay.TakeStalls();
 
     public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => null;
@@ -72,8 +75,11 @@ internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<Use
     public string LogCommand(int node) =>
         $"kubectl logs --namespace {api.Namespace} {nodes[node].Current?.Metadata.Name ?? nodes[node].Name} -c {nodes[node].Container}";
 
-    public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
-        faults.InjectAsync(fault, node);
+    public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
+    {
+        _readiness.HasBegun = true;
+        return faults.InjectAsync(fault, node);
+    }
 
     public Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         faults.HealAsync(fault, cancel);

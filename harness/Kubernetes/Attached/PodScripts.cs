@@ -13,12 +13,22 @@ internal static class PodScripts
 
     public const char ProcessSeparator = '\u001e';
 
-    /// <summary>Answers with the command lines, the environment, and the path of <c>timeout</c>.</summary>
+    /// <summary>Answers with the command lines, the environment, the path of <c>timeout</c>, and the sockets.</summary>
     public const string Look = $"""
         {Each}
         each 'cat $d/cmdline && printf "\036"'; {EndAnswer}
         cat /proc/$$/environ; {EndAnswer}
         command -v timeout; {EndAnswer}
+        cat /proc/net/tcp /proc/net/tcp6; {EndAnswer}
+        """;
+
+    /// <summary>
+    /// Answers with the container's mounts, and with the links to its processes' files if it has <c>ls</c>.
+    /// </summary>
+    public const string Files = $"""
+        {Each}
+        cat /proc/self/mounts; {EndAnswer}
+        each 'ls -l $d/cwd $d/fd/'; {EndAnswer}
         """;
 
     /// <summary>Answers with the Pod's TCP sockets, and the address of the API server.</summary>

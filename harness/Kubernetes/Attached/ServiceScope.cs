@@ -16,6 +16,8 @@ internal sealed class ServiceScope
 
     private const int MaxOffers = 10;
 
+    private readonly ILookup<string, V1EndpointSlice> _slices;
+
     /// <summary>Throws <see cref="UsageException"/> if the Service is missing, or leads to no Pod.</summary>
     /// <param name="place">The namespace and the context, for messages.</param>
     public ServiceScope(
@@ -30,13 +32,10 @@ internal sealed class ServiceScope
             $"--service: there is no Service '{name}' in {place}; "
             + (offers.Length == 0 ? "choose another --namespace or --context" : $"choose one such as {offers}, or another --namespace")));
 
-        // Some operators point a headless Service at the address of another one.
-        var byService = slices.ToLookup(slice => slice.GetLabel("kubernetes.io/service-name"));
-        var addresses = EndpointsOf(byService[name]).SelectMany(each => each.Addresses).ToList();
-        var next = Services.Find(each => addresses.Contains(each.Spec.ClusterIP));
-        var own = byService[next?.Name() ?? name].ToList();
+        _slices = slices.ToLookup(slice => slice.GetLabel("kubernetes.io/service-name"));
+        var own = SlicesOf(Service);
         var endpoints = EndpointsOf(own).ToList();
-        Behind = Pods.FindAll(pod => endpoints.Exists(each => LeadsTo(each, pod)));
+        Behind = PodsOf(Service);
         Ready = Behind.FindAll(pod => endpoints.Exists(each => each.Conditions?.Ready != false && LeadsTo(each, pod)));
         UsageException.ThrowIf(Behind.Count == 0, $"--service: no Pod is behind the Service {name} in {place}; "
             + "repeat the command when the database is ready, or for a server elsewhere, use --nodes URL and --trigger");
@@ -82,9 +81,21 @@ internal sealed class ServiceScope
     /// <summary>
     /// Returns the Pods that may belong to one database with these. The servers decide which ones do.
     /// </summary>
-    public List<V1Pod> FellowsOf(List<V1Pod> some) => Pods.FindAll(pod => some.Exists(
-        other => other == pod || PodDirectory.AreSiblings(pod, other)
-            || (pod.GetLabel(InstanceLabel) is { } instance && instance == other.GetLabel(InstanceLabel))));
+    public List<V1Pod> FellowsOf(List<V1Pod> some) =>
+        Pods.FindAll(pod => some.Exists(other => AreFellows(pod, other)));
+
+    /// <summary>Returns the Pods that one of these names or addresses leads to, directly or by a Service.</summary>
+    public List<V1Pod> PodsAt(IReadOnlySet<string> hosts)
+    {
+        // The address of a Pod in its machine's network is that of other programs too.
+        var direct = Pods.Where(pod => pod.Spec.HostNetwork != true && HostsOf(pod).Any(hosts.Contains));
+        return [.. direct.Union(Services.Where(each => HostsOf(each).Any(hosts.Contains)).SelectMany(PodsOf))];
+    }
+
+    // An operator may give each member its own controller. The members' names then still have one domain.
+    private static bool AreFellows(V1Pod pod, V1Pod other) => other == pod || PodDirectory.AreSiblings(pod, other)
+        || (pod.GetLabel(InstanceLabel) is { } instance && instance == other.GetLabel(InstanceLabel))
+        || (pod.Spec.Subdomain is [_, ..] domain && domain == other.Spec.Subdomain);
 
     private static string[] Qualified(string name, string space) => [name, $"{name}.{space}", $"{name}.{space}.svc"];
 
@@ -95,4 +106,18 @@ internal sealed class ServiceScope
     private static bool LeadsTo(V1Endpoint endpoint, V1Pod pod) => endpoint.TargetRef is { Kind: "Pod" } target
         ? target.Name == pod.Name() && (target.NamespaceProperty ?? pod.Namespace()) == pod.Namespace()
         : pod.Spec.HostNetwork != true && HostsOf(pod).Intersect(endpoint.Addresses).Any();
+
+    private List<V1Pod> PodsOf(V1Service service)
+    {
+        var endpoints = EndpointsOf(SlicesOf(service)).ToList();
+        return Pods.FindAll(pod => endpoints.Exists(each => LeadsTo(each, pod)));
+    }
+
+    // Some operators point a headless Service at the address of another one.
+    private List<V1EndpointSlice> SlicesOf(V1Service service)
+    {
+        var addresses = EndpointsOf(_slices[service.Name()]).SelectMany(each => each.Addresses).ToList();
+        var next = Services.Find(each => addresses.Contains(each.Spec.ClusterIP)) ?? service;
+        return [.. _slices[next.Name()]];
+    }
 }

@@ -1,4 +1,6 @@
+using System.Net;
 using k8s;
+using k8s.Models;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
@@ -34,7 +36,10 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
 
         var session = await _opening;
         var scope = await ScopeAsync(session.Api, choice.Service!.Name);
-        var listing = new PodListing(scope, session.Doors, DateTime.UtcNow) { Partitions = choice.Service.Partitions };
+        var listing = new PodListing(scope, session.Doors, DateTime.UtcNow)
+        {
+            Partitions = choice.Service.Partitions, Warn = SayOnce,
+        };
         return await listing.ListAsync(choice.Names);
     }
 
@@ -44,23 +49,17 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         var session = await _opening!;
         foreach (var node in options.Faults.Count == 0 ? [] : found.Nodes)
         {
-            var (name, container) = PodListing.PartsOf(node.Id);
+            var name = PodListing.PartsOf(node.Id).Pod;
             var pod = _pods.Current(name) ?? throw new KubeException($"{name} has just been deleted; repeat the command");
-            var inside = await session.Doors.LookAsync(pod, container);
             foreach (var kind in options.Faults)
             {
-                var why = PodHarm.WhyNot(kind, pod, node, inside);
-                if (why is null && kind == FaultKinds.Partition)
-                {
-                    why = await session.Helper.WhyRefusedAsync(name);
-                }
-
+                var why = await WhyNotAsync(session, kind, pod, node);
                 UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {name}: {why}"));
             }
 
-            if (options.Faults.Contains(FaultKinds.Delete) && PodHarm.MayLeaveData(pod, node) && _warned.Add(name))
+            if (options.Faults.Contains(FaultKinds.Delete))
             {
-                say($"WARNING: {name} keeps its data in a hostPath, and starts empty if it returns on another machine");
+                WarnOfDeletion(pod, node);
             }
         }
     }
@@ -90,6 +89,78 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         _api?.Dispose();
     }
 
+    private async Task<string?> WhyNotAsync(Session session, FaultKind kind, V1Pod pod, FoundNode node)
+    {
+        var container = PodListing.PartsOf(node.Id).Container;
+        PodInside? inside = null;
+        PodFiles? files = null;
+        try
+        {
+            inside = await session.Doors.LookAsync(pod, container);
+            files = kind.EndsNode ? await session.Doors.FilesAsync(pod, container) : null;
+        }
+        catch (KubeException e)
+        {
+            // Only a deletion needs no shell, and the search has already warned of the refusal.
+            if (kind != FaultKinds.Delete)
+            {
+                return $"{e.Message.TrimEnd('.')}; have it allowed";
+            }
+        }
+
+        var why = PodHarm.WhyNot(kind, pod, node, inside, files);
+        if (kind == FaultKinds.Partition)
+        {
+            return why ?? await session.Helper.WhyRefusedAsync(pod.Name());
+        }
+
+        return kind == FaultKinds.Delete ? why ?? await WhyUpgradedAsync(session.Api, pod) : why;
+    }
+
+    private async Task<string?> WhyUpgradedAsync(KubeApi api, V1Pod pod)
+    {
+        if (PodDirectory.ControllerOf(pod) is not { Kind: "StatefulSet", ApiVersion: "apps/v1" } owner)
+        {
+            return null;
+        }
+
+        try
+        {
+            return PodHarm.WhyUpgraded(pod, await KubeApi.CallAsync(c =>
+                api.Client.AppsV1.ReadNamespacedStatefulSetAsync(owner.Name, api.Namespace, cancellationToken: c)));
+        }
+        catch (KubeException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            SayOnce($"WARNING: you may not get the StatefulSet {owner.Name}; if it has an update pending, a deletion applies that");
+            return null;
+        }
+    }
+
+    private void WarnOfDeletion(V1Pod pod, FoundNode node)
+    {
+        if (PodHarm.MayLeaveData(pod, node))
+        {
+            SayOnce($"WARNING: {pod.Name()} keeps its data in a hostPath, and starts empty if it returns on another machine");
+        }
+
+        if (pod.GetLabel(PodListing.CloudNativePgLabel) is not null)
+        {
+            SayOnce("WARNING: CloudNativePG does not hand over at a deletion: for up to 3 minutes by default, the primary "
+                + "serves only its open connections; to test a switchover or a crash, use --trigger");
+        }
+    }
+
+    private void SayOnce(string warning)
+    {
+        lock (_lock)
+        {
+            if (_warned.Add(warning))
+            {
+                say(TableLayout.Printable(warning));
+            }
+        }
+    }
+
     private async Task<Session> OpenAsync(ServiceChoice choice, CancellationToken cancel)
     {
         var api = _api = await KubeApi.ConnectAsync(choice.Place, cancel);
@@ -105,8 +176,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         var scope = await ScopeAsync(api, choice.Name);
         var pod = Opened(new RelayPod(api, choice) { Warn = say });
         say($"starting the relay Pod {pod.Name} in {scope.Place}; it is deleted at the end");
-        var machines = scope.FellowsOf(scope.Behind).Select(each => each.Spec.NodeName).OfType<string>();
-        await pod.StartAsync(machines, _pods, cancel);
+        await pod.StartAsync([.. scope.Behind.Union(scope.FellowsOf(scope.Behind))], _pods, cancel);
         var relay = Opened(new RelayClient(ConnectAsync, RelayPod.Ports, pod.Key));
         if (!await relay.AnswersAsync(cancel))
         {

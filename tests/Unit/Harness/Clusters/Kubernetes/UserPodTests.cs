@@ -1,3 +1,4 @@
+using System.Net;
 using CsCheck;
 using k8s;
 using k8s.Models;
@@ -6,6 +7,7 @@ using Testbed.Harness;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Kubernetes.Attached;
 using Testbed.Harness.Kubernetes.Pods;
+using Testbed.Harness.Machine.Processes;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -49,7 +51,8 @@ public sealed class UserPodTests
     [InlineData("kill", "emptyDir: {}", "/data", null)]
     [InlineData("kill", Claim, "/var/lib/pg", "its data in /var/lib/pg")]
     [InlineData("pause", "emptyDir: {}", "/var/lib/pg", null)]
-    public void A_fault_is_refused_exactly_if_it_could_erase_the_data(string fault, string volume, string? data, string? why)
+    public void A_fault_is_refused_exactly_if_it_could_erase_the_data(
+        string fault, string volume, string? data, string? why)
     {
         var pod = Pod("db-0", volume: volume);
         var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
@@ -84,24 +87,99 @@ public sealed class UserPodTests
     }
 
     [Theory]
-    [InlineData("delete", null, "tini", "or use pause instead")]
-    [InlineData("delete", null, "postgres", "or cause the failover with --trigger")]
-    [InlineData("pause", null, "postgres", "or cause the failover with --trigger")]
-    [InlineData("pause", "StatefulSet", "postgres", "or use delete instead")]
-    public void A_refusal_offers_only_a_fault_that_would_not_be_refused(string fault, string? owner, string first, string end)
+    [InlineData("/data/pg", "/data/pg", "", "its data in /data/pg would go with it; a VOLUME of its image hides")]
+    [InlineData("/data/pg/16", "/data/pg", "", "its data in /data/pg/16")]
+    [InlineData("/data", "/data/db", "", null)]
+    [InlineData(null, "/data/db", "/data/db/log", "its files in /data/db")]
+    [InlineData(null, "/data/db", "", "its files in /data/db")]
+    [InlineData(null, "/data/db", "/data/log", null)]
+    [InlineData(null, "/etc/hosts", "/data/log", null)]
+    public void The_real_mounts_and_the_open_files_show_where_the_data_are(
+        string? data, string mount, string open, string? why)
     {
-        var node = new FoundNode("db-0/db", "db-0", 5432, null);
+        var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
+        var files = PodFiles.Parse(
+            $"overlay / overlay rw,relatime 0 0\n/dev/b /data ext4 rw 0 0\n/dev/a {mount} ext4 rw 0 0\n/dev/a /data/x ext4 ro 0 0\n",
+            $"lrwxrwxrwx 1 db db 0 Jan 4 12:00 /proc/1/cwd -> /\n\n/proc/1/fd/:\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n");
 
-        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, Pod("db-0", owner), node, new PodInside([first], [], true));
-
-        Assert.EndsWith(end, refusal, StringComparison.Ordinal);
+        Assert.All([FaultKinds.Delete, FaultKinds.Kill], fault =>
+        {
+            var refusal = PodHarm.WhyNot(fault, Pod("db-0"), node, new PodInside(["tini"], [], true), files);
+            Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
+        });
     }
 
-    [Fact]
-    public async Task A_Pod_without_a_shell_gets_its_program_from_its_image_and_its_logins_from_Secrets()
+    [Theory]
+    [InlineData("{type: OnDelete}", "old", true)]
+    [InlineData("{type: OnDelete}", "new", false)]
+    [InlineData("{rollingUpdate: {partition: 1}}", "old", true)]
+    [InlineData("{rollingUpdate: {partition: 2}}", "old", false)]
+    [InlineData("{rollingUpdate: {partition: 2}}", "new", true)]
+    public void A_deletion_is_refused_if_the_replacement_would_have_another_revision(
+        string strategy, string revision, bool isRefused)
+    {
+        var pod = Pod("db-1");
+        pod.SetLabel("controller-revision-hash", revision);
+        var set = KubernetesYaml.Deserialize<V1StatefulSet>(
+            $"{{spec: {{updateStrategy: {strategy} }}, status: {{currentRevision: old, updateRevision: new}} }}");
+
+        Assert.Equal(isRefused, PodHarm.WhyUpgraded(pod, set) is not null);
+    }
+
+    /// <summary>A letter stands for a Pod: Ready, unready for long, new and unready, or missing.</summary>
+    [Theory]
+    [InlineData("RRR", "RRR", null)]
+    [InlineData("RRR", "RnR", 1)]
+    [InlineData("RRR", "RR-", 2)]
+    [InlineData("RRR", "uRR", 0)]
+    [InlineData("RnR", "RuR", 1)]
+    [InlineData("Ruu", "nRu", null)]
+    [InlineData("Ruu", "unu", 1)]
+    public void A_round_waits_until_as_many_Pods_are_Ready_as_before_the_first(
+        string before, string after, int? awaited)
+    {
+        var now = DateTime.UnixEpoch.AddDays(1);
+        var readiness = new PodReadiness();
+
+        var first = readiness.Awaited([.. before.Select(Of)], now);
+        Assert.Equal(before.Contains('n', StringComparison.Ordinal), first is not null);
+        readiness.HasBegun = true;
+        Assert.Equal(awaited, readiness.Awaited([.. after.Select(Of)], now));
+
+        V1Pod? Of(char state) => state == '-' ? null : new()
+        {
+            Metadata = new() { CreationTimestamp = state == 'n' ? now : DateTime.UnixEpoch },
+            Status = new() { Conditions = [new() { Type = "Ready", Status = state == 'R' ? "True" : "False" }] },
+        };
+    }
+
+    [Theory]
+    [InlineData("[databases]\nweb-2 = host=db-1 dbname=web-2 user=web-2", "db-1 pool-0")]
+    [InlineData("backend_hostname0 = 'db-1.peers.shop.svc.cluster.local'\n# host = web-2\nlogdir = '/var/web-2'", "db-1 pool-0")]
+    [InlineData("server one 10.1.0.1:5432 check", "db-1 pool-0")]
+    [InlineData("* = host=elsewhere.example", null)]
+    public async Task Behind_an_idle_pooler_only_the_Pods_that_it_names_as_hosts_are_entered(
+        string file, string? expected)
+    {
+        V1Pod[] pods = [Pod("pool-0", "ReplicaSet"), Pod("db-1", spec: "subdomain: peers,"), Pod("web-2", owner: null)];
+        pods[0].Spec.Containers[0].Command = ["pgbouncer", "/etc/pool.ini"];
+        pods[0].Spec.Containers[0].Env = [new() { Name = "WEB_SERVICE_HOST", Value = "10.1.0.2" }];
+        var doors = new NoShell { File = file };
+
+        var failure = await Record.ExceptionAsync(() => new PodListing(Scope("shop", pods), doors, DateTime.UtcNow).ListAsync([]));
+
+        Assert.Equal(expected ?? "pool-0", string.Join(' ', doors.Entered.Order()));
+        Assert.Equal(expected is null ? typeof(UsageException) : null, failure?.GetType());
+    }
+
+    [Theory]
+    [InlineData("cnpg.io/cluster", "shop-app")]
+    [InlineData("postgres-operator.crunchydata.com/cluster", "shop-pguser-shop")]
+    public async Task A_Pod_without_a_shell_gets_its_program_from_its_image_and_its_logins_from_Secrets(
+        string label, string secret)
     {
         var pod = Pod("db-0");
-        pod.Metadata.Labels = new Dictionary<string, string> { ["cnpg.io/cluster"] = "shop" };
+        pod.Metadata.Labels = new Dictionary<string, string> { [label] = "shop" };
         var container = pod.Spec.Containers[0];
         container.Args = ["--pass", "$(OWN)", "$(UNSET)"];
         container.EnvFrom = [new() { Prefix = "ALL_", SecretRef = new() { Name = "logins" } }];
@@ -113,22 +191,35 @@ public sealed class UserPodTests
         Assert.Equal(["--pass", "of logins", "$(UNSET)"], listed.Arguments);
         Assert.Equal("clerk", listed.Variable("ALL_username"));
         var login = Assert.Single(listed.Logins);
-        Assert.Equal(("clerk", "of shop-app", "orders"), (login.User, login.Password, login.Database));
+        Assert.Equal(("clerk", "of " + secret, "orders"), (login.User, login.Password, login.Database));
     }
 
     [Theory]
     [InlineData(false, "db-0")]
     [InlineData(true, "db-0 watcher-1")]
-    public async Task Only_a_partition_looks_for_Sentinels_that_share_nothing_with_their_servers(bool partitions, string expected)
+    public async Task Only_a_partition_looks_for_Sentinels_that_share_nothing_with_their_servers(
+        bool partitions, string expected)
     {
-        V1Pod[] pods = [Pod("db-0"), Pod("watcher-1", owner: "ReplicaSet"), Pod("web-2", owner: null)];
-        string[] commands = ["redis-server", "redis-sentinel", "node"];
-        Array.ForEach(pods, pod => pod.Spec.Containers[0].Command = [commands[Array.IndexOf(pods, pod)]]);
-        var listing = new PodListing(Scope("shop", pods), new NoShell(), DateTime.UtcNow) { Partitions = partitions };
+        V1Pod[] pods = [Pod("db-0"), Pod("watcher-1", "ReplicaSet"), Pod("web-2", null), Pod("foreign-3", null)];
+        string[] commands = ["redis-server", "redis-sentinel", "node", "redis-sentinel"];
+        foreach (var (pod, command) in pods.Zip(commands))
+        {
+            (pod.Spec.Containers[0].Command, pod.Spec.Containers[0].Image) = ([command], command);
+        }
+
+        var server = IPEndPoint.Parse("10.1.0.0:6379");
+        OpenSocket[] sockets =
+        [
+            new(SocketRole.Listening, server, server, ""), new(SocketRole.Connected, server, IPEndPoint.Parse("10.1.0.1:40000"), ""),
+            new(SocketRole.Connected, server, IPEndPoint.Parse("10.1.0.2:40000"), ""),
+        ];
+        var doors = new NoShell { First = new(["redis-server"], [], true) { Sockets = sockets } };
+        var listing = new PodListing(Scope("shop", pods), doors, DateTime.UtcNow) { Partitions = partitions };
 
         var listed = await listing.ListAsync([]);
 
         Assert.Equal(expected, string.Join(' ', listed.Select(each => each.Pod).OfType<string>()));
+        Assert.Equal(expected, string.Join(' ', doors.Entered));
     }
 
     [Theory]
@@ -197,15 +288,35 @@ public sealed class UserPodTests
         return pod;
     }
 
-    private sealed class NoShell : IPodDoors
+    private sealed class NoShell : IPodDoors, IContainerDoor
     {
-        public Task<PodInside?> LookAsync(V1Pod pod, string container) => Task.FromResult<PodInside?>(null);
+        public List<string> Entered { get; } = [];
+
+        /// <summary>The view into the first Pod, if that has a shell after all.</summary>
+        public PodInside? First { get; init; }
+
+        /// <summary>The text of every file.</summary>
+        public string? File { get; init; }
+
+        public Task<PodInside?> LookAsync(V1Pod pod, string container)
+        {
+            Entered.Add(pod.Name());
+            return Task.FromResult(Entered.Count == 1 ? First : null);
+        }
+
+        public Task<string?> ReadAsync(string path) => Task.FromResult(File);
+
+        public int? PortBehind(string address) => null;
+
+        public INodeTunnel TunnelTo(FoundNode node, string? clientAddress) => throw new NotSupportedException();
+
+        public Task<string> ReachAsync(string host, int port, bool mayMove) => throw new NotSupportedException();
 
         public Task<IReadOnlyDictionary<string, string>> SecretAsync(string name) =>
             Task.FromResult<IReadOnlyDictionary<string, string>>(
                 new Dictionary<string, string> { ["username"] = "clerk", ["password"] = "of " + name, ["dbname"] = "orders" });
 
-        public IContainerDoor To(V1Pod pod, string container) => null!;
+        public IContainerDoor To(V1Pod pod, string? container) => this;
 
         public IContainerDoor To(V1Service service) => null!;
 
