@@ -122,6 +122,22 @@ internal static class FailoverPlan
         return Action(faults, store, " " + times);
     }
 
+    private static string VictimOf(StoreFacts store)
+    {
+        if (HasRoles(store))
+        {
+            return "the primary";
+        }
+
+        if (store.Nodes == 1)
+        {
+            return "the only node";
+        }
+
+        var hasService = store.Containers is { Pods: not null, Entrance: not null };
+        return (hasService ? "a node behind the Service" : "the next node") + " (no primary is known)";
+    }
+
     private static string Action(FaultSettings faults, StoreFacts store, string times = "")
     {
         if (faults.Trigger is { } command)
@@ -129,8 +145,7 @@ internal static class FailoverPlan
             return $"runs `{Passwords.Hide(command, Passwords.CommandOption)}`{times}";
         }
 
-        var victim = store.Nodes == 1 ? "the only node" : "the next node (no primary is known)";
-        victim = HasRoles(store) ? "the primary" : victim;
+        var victim = VictimOf(store);
         if (faults.FailoverBy == FaultKinds.Delete)
         {
             return $"deletes the Pod of {victim}{times}";

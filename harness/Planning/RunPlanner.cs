@@ -222,11 +222,48 @@ internal static class RunPlanner
     /// <summary>Refuses faults that could do lasting harm to the user's containers.</summary>
     private static async Task CheckContainersAsync(RunPlan plan, CancellationToken cancel)
     {
-        await plan.Request.UserPlatform!.CheckAsync(plan.Store.Containers!, plan.ForCluster(plan.Schedule), cancel);
-        var pause = plan.Schedule.IsSequence ? "--failover-by pause" : "pause";
-        var endsNode = plan.Schedule.Faults.Any(fault => fault.Kind.EndsNode);
-        UsageException.ThrowIf(plan.Store.IsInMemory && endsNode && !plan.Faults.AllowOutage,
-            $"this store keeps writes only in memory, so ending a node can erase your own data; use {pause}, or accept that with --allow-outage");
+        var options = plan.ForCluster(plan.Schedule);
+        try
+        {
+            await plan.Request.UserPlatform!.CheckAsync(plan.Store.Containers!, options, cancel);
+        }
+        catch (UsageException e) when (plan.Place.HasService)
+        {
+            throw new UsageException($"{e.Message}, or use {await OtherFaultAsync(plan, cancel)} instead");
+        }
+
+        if (options.Faults.Any(kind => MayEraseData(plan, kind)))
+        {
+            var why = plan.System.Client.Kind?.Server?.IsCache is null ? "" : " (it has no append-only file)";
+            throw new UsageException($"this store keeps writes only in memory{why}, so ending a node can erase your own data; "
+                + $"use {await OtherFaultAsync(plan, cancel)}, or accept that with --allow-outage");
+        }
+    }
+
+    // Unlike a kill, a deletion lets the server flush its log or write a snapshot.
+    private static bool MayEraseData(RunPlan plan, FaultKind kind) =>
+        plan.Store.IsInMemory && kind.EndsNode && !plan.Faults.AllowOutage
+        && (kind != FaultKinds.Delete || plan.Store.LosesAtShutdown);
+
+    /// <summary>Names a way to cause a failover that would pass the same checks.</summary>
+    private static async Task<string> OtherFaultAsync(RunPlan plan, CancellationToken cancel)
+    {
+        FaultKind[] kinds = plan.Place.HasService ? [FaultKinds.Delete, FaultKinds.Pause] : [FaultKinds.Pause];
+        foreach (var kind in kinds.Where(kind => !MayEraseData(plan, kind)))
+        {
+            try
+            {
+                var options = plan.ForCluster(plan.Schedule) with { Faults = [kind] };
+                await plan.Request.UserPlatform!.CheckAsync(plan.Store.Containers!, options, cancel);
+                return plan.Schedule.IsSequence ? $"--failover-by {kind}" : $"the fault {kind}";
+            }
+            catch (UsageException)
+            {
+                // The containers do not allow this one either.
+            }
+        }
+
+        return "--trigger with a command of your own";
     }
 
     /// <summary>

@@ -8,6 +8,11 @@ namespace Testbed.Harness.Planning;
 /// <summary>Chooses <c>--failover-wait</c> for a store whose failover may outlast a kill of default length.</summary>
 internal static class SlowFailover
 {
+    /// <summary>
+    /// An operator may set a grace period of half an hour that its servers never use. CloudNativePG's take this long.
+    /// </summary>
+    private const long LongestShutdownNanos = 180_000_000_000;
+
     public static Adjustment? Resolve(FaultSettings faults, StoreFacts store, FaultPlan plan)
     {
         if (faults.GivenWaitNanos is not null || !MayKillLeaderForDefaultTime(faults.Request, store)
@@ -31,8 +36,9 @@ internal static class SlowFailover
             return null;
         }
 
-        var grace = (long)pods.GracePeriod.TotalNanoseconds;
-        var period = $"the Pods' grace period of {DurationText.Format(grace)}";
+        var whole = (long)pods.GracePeriod.TotalNanoseconds;
+        var grace = Math.Min(whole, LongestShutdownNanos);
+        var period = $"the Pods' grace period of {DurationText.Format(whole)}";
         if (faults.IsWaitMeant)
         {
             return faults.FailoverWaitNanos > grace ? null
@@ -40,7 +46,8 @@ internal static class SlowFailover
         }
 
         var wait = Math.Min(FailoverPlan.DefaultWaitNanos(store) + grace, FaultPlan.MaxFailoverWaitNanos);
-        return Adjustment.Of(Flags.FailoverWait, Math.Max(wait, faults.FailoverWaitNanos), "each wait allows for " + period);
+        var part = grace < whole ? $"{DurationText.Format(grace)} of " : "";
+        return Adjustment.Of(Flags.FailoverWait, Math.Max(wait, faults.FailoverWaitNanos), $"each wait allows for {part}{period}");
     }
 
     /// <summary>Returns a note if the user's <c>--failover-wait</c> cannot wait for a successor, or null.</summary>

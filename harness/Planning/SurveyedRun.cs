@@ -89,7 +89,8 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
         System = System,
         AttachTo = Store.AttachTo,
         AttachToContainers = Store.Containers is { } found
-            ? (options, cancel) => ContainerCluster.AttachAsync(Request.UserPlatform!, found, options, cancel)
+            ? (options, cancel) => ContainerCluster.AttachAsync(Request.UserPlatform!, found, options,
+                TimeSpan.FromMicroseconds(Faults.Failovers == 0 ? 0 : Faults.FailoverWaitNanos / 1000), cancel)
             : null,
         Nodes = Store.Nodes,
         DataElements = Store.DataElements,

@@ -13,7 +13,11 @@ namespace Testbed.Harness.Attached.Faults;
 /// An attached store whose nodes are a user's containers. Clients keep the user's addresses, which may be a single
 /// proxy, while probes go to each node.
 /// </summary>
-internal sealed class ContainerCluster(FoundContainers found, ClusterOptions options, IUserNodes nodes) : ICluster
+/// <param name="patience">The time that the plan allows a node to return, beyond the start timeout too.</param>
+/// <param name="interruption">Ends that patience.</param>
+internal sealed class ContainerCluster(
+    FoundContainers found, ClusterOptions options, IUserNodes nodes, TimeSpan patience, CancellationToken interruption)
+    : ICluster
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
@@ -47,13 +51,17 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
 
     public IReadOnlyList<Cause> Flaws => nodes.Flaws;
 
+    /// <inheritdoc cref="IUserNodes.UnreadyNode"/>
+    public int? UnreadyNode => nodes.UnreadyNode;
+
     public Task<IReadOnlyList<Period>> TakeProxyPausesAsync() => Task.FromResult(nodes.TakeStalls());
 
     public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => nodes.NeighbourEvents(nowNanos);
 
     public static async Task<ICluster> AttachAsync(
-        IUserContainers platform, FoundContainers found, ClusterOptions options, CancellationToken cancel) =>
-        new ContainerCluster(found, options, await platform.AttachAsync(found, options, cancel));
+        IUserContainers platform, FoundContainers found, ClusterOptions options, TimeSpan patience,
+        CancellationToken cancel) =>
+        new ContainerCluster(found, options, await platform.AttachAsync(found, options, cancel), patience, cancel);
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel) =>
         nodes.InjectAsync(fault, node, cancel);
@@ -69,16 +77,22 @@ internal sealed class ContainerCluster(FoundContainers found, ClusterOptions opt
         }
 
         var timeout = options.System.Launcher.StartTimeout;
-        await foreach (var _ in time.PollAsync(Poll, timeout, cancel))
+        await foreach (var waited in time.PollAsync(Poll, TimeSpan.MaxValue, cancel))
         {
             if (await StatusAsync(node, cancel) is { IsCaughtUp: true })
             {
                 return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
             }
+
+            if (waited >= timeout && (waited >= patience || interruption.IsCancellationRequested))
+            {
+                timeout = waited;
+                break;
+            }
         }
 
         throw new NodeControlException(Invariant(
-            $"{found.Nodes[node].Name} was started, but not ready within {timeout.TotalSeconds} s; see: {nodes.LogCommand(node)}"));
+            $"{found.Nodes[node].Name} was started, but not ready within {timeout.TotalSeconds:F0} s; see: {nodes.LogCommand(node)}"));
     }
 
     public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();

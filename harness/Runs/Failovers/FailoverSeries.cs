@@ -169,8 +169,7 @@ internal sealed class FailoverSeries(
     private async Task<string?> InjectAsync(PlannedFault fault, CancellationToken cancel)
     {
         // Shards take turns, as do the nodes of a store without a primary.
-        var candidates = witness.Primaries is [_, ..] primaries ? primaries : [.. Enumerable.Range(0, store.Nodes)];
-        var node = candidates[(_round - 1) % candidates.Count];
+        var node = witness.Victims[(_round - 1) % witness.Victims.Count];
         var name = LinkPlan.NodeName(node);
         var record = await _executor.InjectNowAsync(fault, node, cancel);
         if (record.AppliedNanos is not { } start)

@@ -1,3 +1,6 @@
+using Testbed.Clients;
+using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
@@ -28,6 +31,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
     /// <summary>The nodes that led before the failover, one for each shard. Empty if no roles are known.</summary>
     public IReadOnlyList<int> Primaries { get; private set; } = [];
+
+    /// <summary>The nodes that the faults hit in turn: the primaries, or else those that the load uses.</summary>
+    public IReadOnlyList<int> Victims { get; private set; } = [];
 
     /// <summary>False if a single address is all that can be seen of the cluster.</summary>
     public bool SeesRejoining => !_seesOnlyAddresses || _replicas > 0;
@@ -94,6 +100,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
             }
         }
 
+        Victims = Primaries.Count > 0 || isTriggered ? Primaries : await UsedNodesAsync(cancel);
+
         // Without a count the round would not wait for the replicas, so one slow response must not decide that.
         int? replicas = null;
         for (var tries = 0; tries < CountTries && replicas is null; tries++)
@@ -155,7 +163,37 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     private string? WhoIsMissing(NodeStatus?[] statuses)
     {
         var node = Array.FindIndex(statuses, status => status is not { IsCaughtUp: true });
-        return node < 0 ? null : $"{Shown(LinkPlan.NodeName(node))} is not ready";
+        if (node >= 0)
+        {
+            return $"{Shown(LinkPlan.NodeName(node))} is not ready";
+        }
+
+        // Services and operators use only Pods that are Ready, whatever their servers say.
+        return cluster is ContainerCluster { UnreadyNode: { } pod }
+            ? $"the Pod {Shown(LinkPlan.NodeName(pod))} is not Ready" : null;
+    }
+
+    /// <summary>Returns the only node to which the Service leads, or all if it leads to several.</summary>
+    private async Task<int[]> UsedNodesAsync(CancellationToken cancel)
+    {
+        int[] all = [.. Enumerable.Range(0, cluster.Count)];
+        if (store.Containers is not { Pods: not null, Entrance: not null } || cluster.Addresses is not [var service])
+        {
+            return all;
+        }
+
+        HashSet<string?> seen = [];
+        for (var sample = 0; sample < DatabaseSearch.ProxySamples; sample++)
+        {
+            seen.Add(await ProcessAtAsync(service));
+        }
+
+        var processes = await Task.WhenAll(cluster.NodeAddresses.Select(ProcessAtAsync));
+        var used = Array.FindAll(all, node => processes[node] is { } process && seen.SetEquals([process]));
+        return used.Length == 1 ? used : all;
+
+        async Task<string?> ProcessAtAsync(string address) =>
+            (await store.System.DescribeServerAsync(address, Detail.Role, cancel)).Process.Value;
     }
 
     private List<int> Claimants() => [.. Enumerable.Range(0, cluster.Count).Where(roles.Claims)];
