@@ -143,6 +143,7 @@ internal sealed class ModelAnswers(ModelServer server, Rights rights)
             RespDescriber.Nodes => Lines(server.Cluster.Servers.Select(ClusterNode)),
             RespDescriber.State => $"cluster_state:ok\r\ncluster_known_nodes:{server.Cluster.Servers.Count}",
             RespDescriber.Directory => ForAdmin("dir\n/data"),
+            "CONFIG GET save" => ForAdmin(Database.HasSnapshots ? "save\n900 1" : "save\n"),
             "CONFIG GET appendfsync" => ForAdmin("appendfsync\neverysec"),
             _ => throw Unasked(question),
         };

@@ -12,6 +12,9 @@ namespace Testbed.Tests.Unit.Topologies;
 internal sealed record Hit(ModelServer Server, bool WasPrimary, TimeSpan At)
 {
     public TimeSpan HealedAt { get; set; } = TimeSpan.MaxValue;
+
+    /// <summary>The time at which its Pod is Ready again.</summary>
+    public TimeSpan ReadyAt { get; set; }
 }
 
 /// <summary>Shows a model as a Compose project or as Pods, and passes faults on to it.</summary>
@@ -42,8 +45,15 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
             [.. network.Containers.Select(each => Listed(each, choice))
                 .OrderBy(each => each.Name, StringComparer.Ordinal)]);
 
-    public Task CheckAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel) =>
-        Task.CompletedTask;
+    public Task CheckAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
+    {
+        if (Pods is not null)
+        {
+            new ModelPods(network).Check(found, options.Faults);
+        }
+
+        return Task.CompletedTask;
+    }
 
     public Task<IUserNodes> AttachAsync(FoundContainers found, ClusterOptions options, CancellationToken cancel)
     {
@@ -78,6 +88,9 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
 
         public IReadOnlyList<string> Notes => [];
 
+        public int? UnreadyNode => project.Hits.Find(hit => hit.ReadyAt > hit.Server.Cluster.Now) is { } late
+            ? project.Nodes.IndexOf(late.Server) : null;
+
         public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => null;
 
         public string? HaltedState(int node) =>
@@ -103,6 +116,7 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
             hit.HealedAt = server.Cluster.Now;
             await Task.Delay(fault.Kind.EndsNode ? project.Pods?.ReturnTime ?? StartTime : TimeSpan.Zero, time, cancel);
             hit.HealedAt = project.Pods is null ? hit.HealedAt : server.Cluster.Now;
+            hit.ReadyAt = hit.HealedAt + (project.Pods?.ReadyDelay ?? TimeSpan.Zero);
             server.Cluster.Mend(server);
             return "healed";
         }

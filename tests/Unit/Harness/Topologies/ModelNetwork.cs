@@ -39,6 +39,9 @@ internal sealed class ModelNetwork : IServerAccess
     /// <summary>The services and ports through which writes were acknowledged.</summary>
     public HashSet<string> UsedEntrances { get; } = [];
 
+    /// <summary>The containers in whose Pods the harness has run a command.</summary>
+    public HashSet<ModelContainer> Entered { get; } = [];
+
     public TimeSpan RoundTrip => TimeSpan.FromMilliseconds(Topology.RoundTripMillis);
 
     /// <param name="way">Distinguishes several ways to one port, such as a tunnel.</param>

@@ -119,6 +119,11 @@ internal sealed class ModelQueries(ModelNetwork network, ClientKind kind, Extern
             ["read_only"] = server.IsReadOnly ? "ON" : "OFF", ["server_id"] = $"{server.Container.Number}", ["log_bin"] = "ON",
             ["sync_binlog"] = "1", ["wsrep_on"] = server.Cluster.Database.Layout == Layout.Galera ? "ON" : "OFF", ["wsrep_sync_wait"] = "0",
         };
+        if (server.Cluster.Database.DelaysFlush)
+        {
+            variables["innodb_flush_log_at_trx_commit"] = "0";
+        }
+
         if (connection.Rights == Rights.Admin)
         {
             variables["Slaves_connected"] = $"{server.Replicas.Count()}";

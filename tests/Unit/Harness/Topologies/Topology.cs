@@ -63,6 +63,12 @@ internal sealed record Database(Product Product, Layout Layout, Member[] Members
 
     public bool IsCache { get; init; }
 
+    /// <summary>True for a Redis that has no log, but save points.</summary>
+    public bool HasSnapshots { get; init; }
+
+    /// <summary>True for a MySQL server that flushes its log only once a second, and when it shuts down.</summary>
+    public bool DelaysFlush { get; init; }
+
     /// <summary>True for the etcd in which Patroni keeps its state.</summary>
     public bool IsStateKeeper { get; init; }
 
@@ -109,6 +115,21 @@ internal enum ServiceKind { Primary, Proxy, Sentinels, Routers, Headless, Replic
 internal sealed record PodSetup(ServiceKind Service, bool IsChart, TimeSpan ReturnTime)
 {
     public const string Name = "entry";
+
+    /// <summary>True if no two Pods share a label or a controller, so that only connections relate them.</summary>
+    public bool IsScattered { get; init; }
+
+    /// <summary>The time after its server is back at which a replacement becomes Ready.</summary>
+    public TimeSpan ReadyDelay { get; init; }
+
+    /// <summary>True if each server has a sidecar with the same image, whose script names the server.</summary>
+    public bool HasSidecar { get; init; }
+
+    /// <summary>True if the server is process 1 of its container, and so cannot be paused.</summary>
+    public bool HidesProcesses { get; init; }
+
+    /// <summary>True if the cluster refuses to run a command in the application's Pod.</summary>
+    public bool GuardsApplication { get; init; }
 }
 
 /// <summary>A user's project and question.</summary>

@@ -41,10 +41,28 @@ internal sealed class TopologyGenerator(int seed)
         var service = main.Layout == Layout.Elected
             ? new Front(PodSetup.Name, main.Port, Route.Primary, all)
             : new Front(PodSetup.Name, main.Port, Route.Fixed, [0]);
+        var pods = new PodSetup(kind, Chance(50), TimeSpan.FromSeconds(Pick(1, 10, 10)))
+        {
+            IsScattered = Chance(25), ReadyDelay = TimeSpan.FromSeconds(Pick(0, 6)), HasSidecar = Chance(25),
+            HidesProcesses = Chance(30), GuardsApplication = Chance(25),
+        };
+        if (main.Product == Product.Redis && Chance(50))
+        {
+            main = main with { IsCache = true, HasSnapshots = Chance(75) };
+        }
+
+        main = main with { DelaysFlush = main.IsMySql && Chance(25) };
+
+        // An operator points the Service at any one member of a Galera cluster, and moves it if that fails.
+        if (main.Layout == Layout.Galera)
+        {
+            service = service with { Route = Route.Backup, Targets = [.. all.Reverse()] };
+        }
+
         return topology with
         {
-            Fronts = kind == ServiceKind.Primary ? [.. topology.Fronts, service] : topology.Fronts,
-            Pods = new PodSetup(kind, Chance(50), TimeSpan.FromSeconds(Pick(1, 10, 10))),
+            Databases = [main, .. topology.Databases[1..]],
+            Fronts = kind == ServiceKind.Primary ? [.. topology.Fronts, service] : topology.Fronts, Pods = pods,
         };
     }
 

@@ -87,6 +87,8 @@ internal sealed class TopologyJudge(Attempt attempt)
             var isBypassed = attempt.Command.Contains("--nodes", StringComparison.Ordinal);
             var mayTakeMembers = service is ServiceKind.Headless or ServiceKind.Routers;
             Expect(isBypassed || mayTakeMembers || attempt.Network.UsedEntrances.IsSubsetOf([way]), "the load does not go through the Service");
+            Expect(attempt.Network.Entered.All(new ModelPods(attempt.Network).IsRelated), "it runs a command in an unrelated Pod", Flaw.WrongNode);
+            Expect(!attempt.Text.Contains("runs no server yet", StringComparison.Ordinal), "it takes a sidecar for a server that is late");
             Expect(isBypassed || Cluster.Database == _topology.Main, "it tests another database than the Service's", Flaw.WrongNode);
         }
         else if (WarnsOfBypass)
@@ -116,6 +118,9 @@ internal sealed class TopologyJudge(Attempt attempt)
             Expect(hit.WasPrimary != wantsReplica, "the fault hit a node of the other role", Flaw.WrongNode);
             var writers = Cluster.Acknowledged.Where(write => write.At <= hit.At).Select(write => write.Server);
             var hasOneWay = Cluster.Database.Layout == Layout.Circle && !wantsReplica;
+            var isPinned = _topology is { Pods.Service: ServiceKind.Primary, Main.Layout: Layout.Galera }
+                && _summary.Failovers is not null;
+            Expect(!isPinned || writers.Contains(hit.Server), "the fault hit a member that the Service does not use", Flaw.WrongNode);
             Expect(!hasOneWay || writers.Contains(hit.Server), "the fault hit the idle server of a circle", Flaw.WrongNode);
         }
     }
@@ -153,6 +158,8 @@ internal sealed class TopologyJudge(Attempt attempt)
     {
         var promoted = Cluster.Promotions.FirstOrDefault().Server;
         Expect(failover.Primary == NameOf(hit.Server), "it names another node than the fault hit");
+        var rejoined = (failover.RejoinedNs - failover.StartNs) / 1e9;
+        Expect(!(rejoined < (hit.ReadyAt - hit.At).TotalSeconds - 0.1), "the round ends before the replacement is Ready");
         if ((failover.Successor ?? failover.LateSuccessor) is { } successor)
         {
             var isPeer = promoted is null && Substitute is not null

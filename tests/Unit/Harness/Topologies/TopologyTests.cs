@@ -21,10 +21,10 @@ public sealed class TopologyTests
 
     [Fact]
     public void No_statement_is_wrong_no_fault_hits_the_wrong_node_and_no_printed_command_misleads() =>
-        Judge(150, generator => generator.Draw());
+        Judge(150, 0.85, generator => generator.Draw());
 
     [Fact]
-    public void The_same_holds_for_the_Pods_behind_a_Service() => Judge(60, generator => generator.DrawInPods());
+    public void The_same_holds_for_the_Pods_behind_a_Service() => Judge(100, 0.8, generator => generator.DrawInPods());
 
     [Theory]
     [InlineData(101155)] // A sharded store has several primaries.
@@ -65,7 +65,8 @@ public sealed class TopologyTests
         Assert.Equal(real.Order(), modelled.Order());
     }
 
-    private static void Judge(int count, Func<TopologyGenerator, Topology> draw)
+    /// <param name="share">The least share of right first commands among the topologies with a usable login.</param>
+    private static void Judge(int count, double share, Func<TopologyGenerator, Topology> draw)
     {
         var seeds = Enumerable.Range(Variable("TESTBED_TOPOLOGY_FIRST") ?? 1, Variable("TESTBED_TOPOLOGIES") ?? count);
 
@@ -78,7 +79,7 @@ public sealed class TopologyTests
         var score = $"{trials.Count} topologies: {string.Join(", ", flaws)}; the first command was right in {right} of {usable.Count} with a usable login";
         TestContext.Current.TestOutputHelper?.WriteLine(score);
         Assert.True(flawed.Count == 0, string.Join("\n\n", flawed.Take(3).Select(each => each.Story).Prepend(score)));
-        Assert.True(usable.Count < 100 || right >= 0.85 * usable.Count, score);
+        Assert.True(trials.Count < count || right >= share * usable.Count, score);
     }
 
     /// <summary>

@@ -32,6 +32,9 @@ internal sealed partial class TopologyTrial
 {
     private const int MaxCommands = 5;
 
+    /// <summary>Begins a command that the user types after changing the Pods.</summary>
+    private const string Sharing = "(with shareProcessNamespace) ";
+
     private static readonly string Authority =
         new CertificateRequest("CN=ca", ECDsa.Create(ECCurve.NamedCurves.nistP256), HashAlgorithmName.SHA256)
             .CreateSelfSigned(DateTimeOffset.UnixEpoch, DateTimeOffset.UnixEpoch.AddYears(100)).ExportCertificatePem();
@@ -80,6 +83,18 @@ internal sealed partial class TopologyTrial
             Findings.Add(new(Flaw.WrongStatement, "the unreadable file is not reported"));
         }
 
+        if (attempt.Run is null && refusals is [.., var last] && OtherFault().Match(last) is { Success: true } remedy
+            && command.EndsWith(remedy.Value, StringComparison.Ordinal))
+        {
+            Findings.Add(new(Flaw.MisleadingCommand, "a refusal offers a fault that is refused too"));
+        }
+
+        if (Topology is { Pods: not null, Main: not { IsCache: true, HasSnapshots: false } }
+            && attempt.Text.Contains("can erase your own data", StringComparison.Ordinal))
+        {
+            Findings.Add(new(Flaw.WrongStatement, "it refuses to delete a server that saves its data when it stops"));
+        }
+
         offers.ForEach(offer => Follow(offer, [.. refusals, attempt.Text], onlyPlans || attempt.Run is not null));
     }
 
@@ -103,6 +118,16 @@ internal sealed partial class TopologyTrial
             yield return $"{attempt.Command} --client-setting database={Database.Name}";
         }
 
+        if (attempt.Run is null && OtherFault().Match(text) is { Success: true } other)
+        {
+            yield return $"{Regex.Replace(attempt.Command, " --failover-by [a-z]+", "")} {other.Value}";
+        }
+
+        if (attempt.Run is null && text.Contains("set shareProcessNamespace", StringComparison.Ordinal))
+        {
+            yield return Sharing + attempt.Command;
+        }
+
         if (attempt.Run is null && text.Contains("accept that with --allow-outage", StringComparison.Ordinal))
         {
             yield return $"{attempt.Command} --allow-outage";
@@ -112,7 +137,9 @@ internal sealed partial class TopologyTrial
     private Attempt Type(string command, bool onlyPlans)
     {
         var time = new VirtualClock();
-        var network = new ModelNetwork(Topology, time);
+        var isChanged = command.StartsWith(Sharing, StringComparison.Ordinal);
+        var topology = isChanged ? Topology with { Pods = Topology.Pods! with { HidesProcesses = false } } : Topology;
+        var network = new ModelNetwork(topology, time);
         var project = new ModelCompose(network);
         using var directory = new ScratchDirectory();
         var authority = Path.Combine(directory.FullPath, "ca.pem");
@@ -152,6 +179,9 @@ internal sealed partial class TopologyTrial
         return options.GroupBy(words => words[0]).Aggregate(RunSpec.Empty, (spec, option) =>
             spec.WithOption("--" + option.Key, [.. option.SelectMany(words => words[1..]).Select(value => value.Trim('\'', '"'))]));
     }
+
+    [GeneratedRegex("(?<=use )--failover-by [a-z]+")]
+    private static partial Regex OtherFault();
 
     [GeneratedRegex("harness run --.*")]
     private static partial Regex Offer();
