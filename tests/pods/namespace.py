@@ -17,8 +17,9 @@ sys.path.append(str(ROOT / "tests/shapes"))
 
 from project import PASSWORD, output_of
 
-SHAPES = ("patroni", "sentinel", "mongodb")
-PODS = [f"shop-{number}" for number in range(3)]
+# The Service to which each shape's application writes.
+SHAPES = {"patroni": "shop", "sentinel": "shop", "mongodb": "shop", "cnpg": "shop-rw", "crunchy": "shop-primary",
+          "community": "shop-svc"}
 APPLICATION = ["pods/shop.py", "shapes/application.py", "shapes/stores.py", "shapes/project.py",
                "shapes/projects/password.txt"]
 OURS = "testbed-shape"
@@ -48,26 +49,51 @@ class Namespace:
                   for name in set(re.findall(r"IMAGE_(\w+)", manifests))}
         output_of(ROOT / ".ci/cluster", "load", self.cluster, output_of(HERE / "busybox").strip(), *images.values())
         self.kubectl("create", "namespace", self.name)
-        self.create_volumes()
         self.kubectl("create", "configmap", "app", *(f"--from-file={ROOT}/tests/{file}" for file in APPLICATION))
         variables = images | {"SHAPE": shape, "NAMESPACE": self.name, "PASSWORD": PASSWORD}
         self.kubectl("create", "--filename=-", input=Template(manifests).safe_substitute(variables))
+        self.create_volumes()
+        self.chain_services()
         self.write_kubeconfig()
-        for workload in "deployment/app", "statefulset/shop":
-            self.kubectl("rollout", "status", workload, "--timeout=180s")
+        self.kubectl("rollout", "status", "deployment/app", "--timeout=180s")
+        self.kubectl("wait", "pods", "--all", "--for=condition=Ready", "--timeout=180s")
+
+    def objects(self, kinds):
+        return json.loads(self.kubectl("get", kinds, "--output=json"))["items"]
+
+    def members(self):
+        """Returns the names of the claims of each Pod that the StatefulSets ask for."""
+        members = {}
+        for each in self.objects("statefulsets"):
+            spec = each["spec"]
+            first = spec.get("ordinals", {}).get("start", 0)
+            for pod in (f"{each['metadata']['name']}-{first + number}" for number in range(spec["replicas"])):
+                members[pod] = [f"{claim['metadata']['name']}-{pod}" for claim in spec.get("volumeClaimTemplates", [])]
+        return members
+
+    def chain_services(self):
+        """Points a Service at the address of another one, which a manifest cannot know."""
+        services = {each["metadata"]["name"]: each for each in self.objects("services")}
+        for name, service in services.items():
+            if target := service["metadata"].get("annotations", {}).get("testbed-leads-to"):
+                ports = [{"name": port["name"], "port": port["port"]} for port in service["spec"]["ports"]]
+                self.kubectl("create", "--filename=-", input=json.dumps({
+                    "apiVersion": "discovery.k8s.io/v1", "kind": "EndpointSlice", "addressType": "IPv4", "ports": ports,
+                    "metadata": {"name": name, "labels": {"kubernetes.io/service-name": name}},
+                    "endpoints": [{"addresses": [services[target]["spec"]["clusterIP"]]}]}))
 
     def create_volumes(self):
         """The cluster has no provisioner, so each claim gets a directory that all hosts see."""
         volumes = []
-        for pod in PODS:
-            path = self.directory / pod
+        for claim in sum(self.members().values(), []):
+            path = self.directory / claim
             path.mkdir(parents=True)
             path.chmod(0o777)
             volumes.append({
                 "apiVersion": "v1", "kind": "PersistentVolume",
-                "metadata": {"name": f"{self.name}-{pod}", "labels": {OURS: self.name}},
+                "metadata": {"name": f"{self.name}-{claim}", "labels": {OURS: self.name}},
                 "spec": {"accessModes": ["ReadWriteOnce"], "capacity": {"storage": "1Gi"},
-                         "hostPath": {"path": str(path)}, "claimRef": {"namespace": self.name, "name": f"data-{pod}"}}})
+                         "hostPath": {"path": str(path)}, "claimRef": {"namespace": self.name, "name": claim}}})
         self.kubectl("create", "--filename=-", input="\n".join(map(json.dumps, volumes)))
 
     def write_kubeconfig(self):
@@ -81,9 +107,9 @@ class Namespace:
         self.kubectl("wait", "clusterrole/edit", "--for=jsonpath={.rules[0].verbs}")
 
     def ask(self, path):
-        """Sends a POST request to the application."""
+        """Sends a request to the application. A POST would have a chunked body, which its server does not read."""
         url = f"/api/v1/namespaces/{self.name}/services/app:8080/proxy/{path}"
-        return json.loads(self.kubectl("create", "--raw", url, "--filename=-", input=""))
+        return json.loads(self.kubectl("get", "--raw", url))
 
     @contextlib.contextmanager
     def watched(self):
@@ -96,7 +122,7 @@ class Namespace:
                 if is_deleted:
                     deletions.setdefault(uid, (time.time(), name))
 
-        command = [*self.command, "get", "pods", "--watch", "--selector=app in (db, web)", "--output", columns]
+        command = [*self.command, "get", "pods", "--watch", "--selector=!io.testbed.cluster", "--output", columns]
         with subprocess.Popen(command, stdout=subprocess.PIPE, text=True) as watcher:
             reader = threading.Thread(target=note, args=[watcher.stdout])
             reader.start()

@@ -1,8 +1,8 @@
 """The application of tests/shapes, for a Pod: shop.py SHAPE NAMESPACE. It reaches the database through the Service.
 
     POST /orders    writes a row
-    POST /start     begins to write 20 numbered rows a second, and logs each acknowledgement
-    POST /stop      ends that, and returns the acknowledged rows and the lost ones
+    GET /start      begins to write 20 numbered rows a second, and logs each acknowledgement
+    GET /stop       ends that, and returns the acknowledged rows and the lost ones
 """
 import json
 import os
@@ -18,7 +18,7 @@ from project import PASSWORD
 
 SHAPE, NAMESPACE = sys.argv[1:]
 PODS = [f"shop-{number}" for number in range(3)]
-PROJECT = SimpleNamespace(addresses={"shop": "shop"})
+PROJECT = SimpleNamespace(addresses={name: name for name in ("shop", "shop-rw", "shop-primary")})
 
 
 class Patroni(stores.Postgres):
@@ -29,6 +29,22 @@ class Patroni(stores.Postgres):
         """A Pod comes back with another address, so the server tells its host name."""
         cursor.execute("INSERT INTO orders VALUES (%s) RETURNING pg_read_file('/etc/hostname')", [key])
         return cursor.fetchone()[0].strip()
+
+
+class OperatedPostgres(stores.Postgres):
+    """An operator's user is no superuser. It may count the replicas, but neither see their state nor read files."""
+
+    def __init__(self, service, user, database):
+        super().__init__(PROJECT, PODS, user, database, via=service)
+
+    def prepare(self):
+        cursor = self.connect()
+        cursor.execute("CREATE TABLE IF NOT EXISTS orders (k text); SELECT FROM pg_stat_replication")
+        return cursor.rowcount == len(self.nodes) - 1
+
+    def write(self, cursor, shard, key):
+        cursor.execute("INSERT INTO orders VALUES (%s) RETURNING current_setting('shop.pod')", [key])
+        return cursor.fetchone()[0]
 
 
 class Sentinel(stores.Sentinel):
@@ -46,12 +62,29 @@ class Sentinel(stores.Sentinel):
 
 
 class MongoDb(stores.MongoDb):
-    def __init__(self):
-        super().__init__(PROJECT, [f"{pod}.shop.{NAMESPACE}.svc.cluster.local" for pod in PODS], has_login=True)
+    def __init__(self, service="shop"):
+        super().__init__(PROJECT, [f"{pod}.{service}.{NAMESPACE}.svc.cluster.local" for pod in PODS], has_login=True)
 
     def connect(self):
         import pymongo
         return pymongo.MongoClient("shop", replicaSet="shop", username="root", password=PASSWORD)
+
+
+class Community(MongoDb):
+    def __init__(self):
+        super().__init__("shop-svc")
+
+    def connect(self):
+        import pymongo
+        return pymongo.MongoClient(os.environ["MONGODB_URI"])
+
+    def prepare(self):
+        import pymongo
+        if not super().prepare():
+            return False
+        with pymongo.MongoClient(self.nodes, replicaSet="shop", **self.login) as client:
+            client.shop.command("createUser", "clerk", pwd=PASSWORD, roles=["readWrite"])
+        return True
 
 
 class Log(list):
@@ -76,6 +109,8 @@ class Shop(BaseHTTPRequestHandler):
         self.send_header("Content-Length", len(content))
         self.end_headers()
         self.wfile.write(content)
+
+    do_GET = do_POST
 
     def order(self):
         with pool.kept() as connection:
@@ -105,7 +140,11 @@ def is_prepared():
         print(f"waiting for the database: {error!r}", flush=True)
 
 
-store = {"patroni": Patroni, "sentinel": Sentinel, "mongodb": MongoDb}[SHAPE]()
+store = {
+    "patroni": Patroni, "sentinel": Sentinel, "mongodb": MongoDb, "community": Community,
+    "cnpg": lambda: OperatedPostgres("shop-rw", "clerk", "orders"),
+    "crunchy": lambda: OperatedPostgres("shop-primary", "shop", "shop"),
+}[SHAPE]()
 while not is_prepared():
     time.sleep(0.5)
 pool = Application(store)

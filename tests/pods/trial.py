@@ -9,8 +9,6 @@ import json
 import math
 from types import SimpleNamespace
 
-from namespace import PODS
-
 from application import Ack, Application
 from judge import Trial
 
@@ -31,7 +29,7 @@ class Record(Application):
 
 class PodTrial(Trial):
     def __init__(self, name, namespace, directory):
-        shape = SimpleNamespace(name=name, nodes=PODS, may_lose=name != "mongodb")
+        shape = SimpleNamespace(name=name, nodes=list(namespace.members()), may_lose=name not in ("mongodb", "community"))
         super().__init__(shape, SimpleNamespace(addresses={}), None, [], directory, [])
         self.namespace = namespace
         self.first_primary = self.labelled_primary()
@@ -60,15 +58,15 @@ class PodTrial(Trial):
         for attempt, (start, victim), end in zip(attempts, starts, ends):
             self.check_failover(attempt, summary["outages"], victim, self.application.outage(start, end), is_timed)
         self.check_losses(sum(attempt.get("lost_writes") or 0 for attempt in attempts))
-        if self.shape.name == "patroni" and attempts:
+        if self.first_primary and attempts:
             self.check_labels(attempts)
 
     def check_objects(self):
-        objects = json.loads(self.namespace.kubectl("get", KINDS_OF_OBJECT, "--output=json"))["items"]
+        objects = self.namespace.objects(KINDS_OF_OBJECT)
         labels = {f"{each['kind']} {each['metadata']['name']}": each["metadata"].get("labels", {}) for each in objects}
         left = [name for name, keys in labels.items() if any(key.startswith("io.testbed.") for key in keys)]
         self.expect(not left, f"it left {', '.join(left)}")
-        self.expect(all(f"Pod {pod}" in labels for pod in PODS), "a member is still missing")
+        self.expect(all(f"Pod {pod}" in labels for pod in self.shape.nodes), "a member is still missing")
 
     def labelled_primary(self):
         return self.namespace.kubectl("get", "pods", "--selector=role in (master, primary)",

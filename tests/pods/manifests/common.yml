@@ -14,6 +14,25 @@ metadata: {name: tester}
 roleRef: {apiGroup: rbac.authorization.k8s.io, kind: ClusterRole, name: edit}
 subjects: [{kind: ServiceAccount, name: tester}]
 ---
+# Patroni keeps its state in the namespace.
+apiVersion: v1
+kind: ServiceAccount
+metadata: {name: shop}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata: {name: shop}
+rules:
+  - apiGroups: [""]
+    resources: [pods, endpoints, services, configmaps]
+    verbs: [get, list, watch, create, patch, update]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata: {name: shop}
+roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: shop}
+subjects: [{kind: ServiceAccount, name: shop}]
+---
 apiVersion: v1
 kind: Service
 metadata: {name: app}
@@ -43,6 +62,7 @@ spec:
           image: ${IMAGE_shop}
           imagePullPolicy: Never
           command: [python3, -B, /shop/shop.py, "${SHAPE}", "${NAMESPACE}"]
+          envFrom: [{secretRef: {name: shop-connection, optional: true}}]
           volumeMounts: [{name: code, mountPath: /shop}]
           ports: [{containerPort: 8080}]
           # It listens only when all members have joined.

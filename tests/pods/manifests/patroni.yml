@@ -1,21 +1,6 @@
 # Three Patroni Pods that keep their state in Kubernetes, as those of Zalando's operator do. The Service "shop" has no
 # selector, because Patroni writes its endpoints.
 apiVersion: v1
-kind: ServiceAccount
-metadata: {name: shop}
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: Role
-metadata: {name: shop}
-rules: [{apiGroups: [""], resources: [pods, endpoints, services], verbs: [get, list, watch, create, patch, update]}]
----
-apiVersion: rbac.authorization.k8s.io/v1
-kind: RoleBinding
-metadata: {name: shop}
-roleRef: {apiGroup: rbac.authorization.k8s.io, kind: Role, name: shop}
-subjects: [{kind: ServiceAccount, name: shop}]
----
-apiVersion: v1
 kind: Service
 metadata: {name: shop, labels: {app: db, cluster-name: shop}}
 spec: {ports: [{name: postgresql, port: 5432}]}
