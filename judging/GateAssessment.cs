@@ -94,7 +94,7 @@ public sealed class GateAssessment
     {
         if (share.Kind == RoundKind.Leak)
         {
-            return share.Done == 0 ? UrgencyOfLeakRound() : Urgency.None;
+            return UrgencyOfLeakRound(share);
         }
 
         bool isMain = share.Kind == RoundKind.Main;
@@ -152,11 +152,17 @@ public sealed class GateAssessment
     }
 
     /// <summary>The round comes before further soak rounds, because it usually makes them unnecessary.</summary>
-    private Urgency UrgencyOfLeakRound()
+    private Urgency UrgencyOfLeakRound(RoundShare share)
     {
-        if (!checks[FailState.Open].Any(check => check.MayHideLeak))
+        // A round that made too few writes to count is not repeated.
+        if (!samples.Checks.Any(check => check.NeedsLeakRound && check.Magnified.Count == share.Done))
         {
             return Urgency.None;
+        }
+
+        if (share.Done > 0)
+        {
+            return Urgency.Suspicion;
         }
 
         return outcomes.Any(MayBeWorse) ? Urgency.Doubt : Urgency.LongRound;

@@ -58,7 +58,7 @@ internal static class ResolvedSetup
         }
 
         var ofRuntime = run.Variables.Current.Where(variable => RunEnvironment.IsOfRuntime(variable.Key));
-        return RunSetup.Of(values.Concat(ofRuntime));
+        return RunSetup.Of(values.Concat(ofRuntime).Concat(run.Variables.OfDescription()));
     }
 
     /// <summary>

@@ -37,6 +37,14 @@ internal sealed class RunEnvironment(
         return found;
     }
 
+    /// <summary>Returns the variables that the user's description reads, apart from secrets and places.</summary>
+    public IEnumerable<KeyValuePair<string, string>> OfDescription() =>
+        from variable in system.File?.Variables.AsEnumerable() ?? []
+        where variable.Key.StartsWith(Placeholders.Variable, StringComparison.Ordinal)
+        let name = variable.Key[Placeholders.Variable.Length..]
+        where !IsSecret(name, variable.Value) && variable.Value.AsSpan().IndexOfAny('/', '\\', ':') < 0
+        select KeyValuePair.Create(name, variable.Value);
+
     private bool IsSecret(string name, string value) => Secrets.IsSecretName(name)
         || (Placeholders.Variable + name).StartsWith(Placeholders.Secret, StringComparison.Ordinal)
         || value.Split('\n')

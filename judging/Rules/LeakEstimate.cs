@@ -24,32 +24,69 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
     /// <summary>The two-sided p-value that shows a leak. It is small, since a gate looks after each pair.</summary>
     private const double LevelToFail = 0.02;
 
+    /// <summary>A heap may double in some launches and not in others, so leak rounds must show more than that.</summary>
+    private const double BeyondDoubling = 2.5;
+
+    /// <summary>True if the heap grew enough to hide a leak, and the leak rounds so far do not settle that.</summary>
+    public bool NeedsLeakRound { get; init; }
+
+    /// <summary>True if the candidate grew much more than the baseline in the leak rounds.</summary>
+    public bool IsSuspected { get; init; }
+
+    /// <summary>True if it did so in <see cref="MinPairs"/> leak rounds, by more than the launches vary.</summary>
+    public bool IsShownByLeakRounds { get; init; }
+
     /// <param name="margin">The allowed regression, as a fraction of the baseline.</param>
-    public static LeakEstimate From(IReadOnlyList<FlooredPair> pairs, double margin, MagnifiedPair? magnified)
+    public static LeakEstimate From(
+        IReadOnlyList<FlooredPair> pairs, double margin, IReadOnlyList<MagnifiedPair> magnified)
     {
         double allowance = pairs.Average(pair => Math.Max(pair.Floor - pair.Credit, margin * pair.Baseline));
 
         // A leak is part of the growth. One allowance is kept in reserve for a heap that shrinks meanwhile.
         double grown = pairs.Max(pair => pair.Candidate);
         double little = (LargeAllowances - 1) * allowance;
-        double magnifiedMost = magnified?.MostLeaked(reserve: allowance) ?? double.PositiveInfinity;
+        double magnifiedMost = magnified.Min(pair => (double?)pair.MostLeaked(allowance)) ?? double.PositiveInfinity;
+        double magnifiedExcess = magnified.Average(pair => (double?)pair.Excess) ?? double.NegativeInfinity;
         bool hasGrownLittle = grown < little || magnifiedMost < LargeAllowances * allowance;
-        grown = Math.Min(grown, magnifiedMost);
+
+        // A heap's free space can absorb the leak of a soak round, so agreeing soak rounds do not overrule these.
+        bool isSuspected = magnifiedExcess >= little && magnifiedMost >= LargeAllowances * allowance;
+        LeakEstimate estimate = new(Math.Min(grown, magnifiedMost), hasGrownLittle && !isSuspected, IsShown: false)
+        {
+            NeedsLeakRound = magnified.Count == 0 ? !hasGrownLittle : isSuspected && magnified.Count < MinPairs,
+            IsSuspected = isSuspected,
+            IsShownByLeakRounds = isSuspected && magnified.Count >= MinPairs && StandsOut(magnified),
+        };
         if (pairs.Count < MinPairs)
         {
-            return new(grown, hasGrownLittle, IsShown: false);
+            return estimate with { Most = Math.Max(estimate.Most, magnifiedExcess) };
         }
 
-        // Launches are independent, so both sides show the variation. A credit counts only if no launch lacks it.
+        // A credit counts only if no launch lacks it.
+        double excess = pairs.Average(pair => pair.Candidate - pair.Baseline) - pairs.Min(pair => pair.Credit);
+        double most = excess + HalfWidth(pairs, LevelToPass);
+        return estimate with
+        {
+            Most = Math.Max(Math.Min(estimate.Most, most), magnifiedExcess),
+            IsSmall = estimate.IsSmall || (most < LargeAllowances * allowance && !isSuspected),
+            IsShown = excess > HalfWidth(pairs, LevelToFail),
+        };
+    }
+
+    private static bool StandsOut(IReadOnlyList<MagnifiedPair> magnified)
+    {
+        FlooredPair[] pairs =
+            [.. magnified.Select(pair => new FlooredPair(pair.Baseline.PerSoak, pair.Candidate.PerSoak, Floor: 0))];
+        return magnified.Average(pair => pair.Excess) > HalfWidth(pairs, LevelToFail)
+            && pairs.Min(pair => pair.Candidate) > BeyondDoubling * pairs.Max(pair => pair.Baseline);
+    }
+
+    /// <summary>Launches are independent, so both sides show the variation of the mean difference.</summary>
+    private static double HalfWidth(IReadOnlyList<FlooredPair> pairs, double level)
+    {
         int freedom = 2 * (pairs.Count - 1);
         double squares = Squares(pairs.Select(pair => pair.Baseline)) + Squares(pairs.Select(pair => pair.Candidate));
-        double error = Math.Sqrt(2 * squares / freedom / pairs.Count);
-        double excess = pairs.Average(pair => pair.Candidate - pair.Baseline) - pairs.Min(pair => pair.Credit);
-        double most = excess + (StudentT.Critical(LevelToPass, freedom) * error);
-        bool isContradicted = magnified?.Excess >= little;
-        bool isSmall = hasGrownLittle || (most < LargeAllowances * allowance && !isContradicted);
-        bool isShown = excess > StudentT.Critical(LevelToFail, freedom) * error;
-        return new(Math.Min(grown, most), isSmall, isShown);
+        return StudentT.Critical(level, freedom) * Math.Sqrt(2 * squares / freedom / pairs.Count);
     }
 
     private static double Squares(IEnumerable<double> values)

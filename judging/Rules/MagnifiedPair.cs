@@ -6,6 +6,9 @@ public readonly record struct MagnifiedGrowth(double Grown, double Multiple)
 {
     /// <summary>A run with a smaller <see cref="Multiple"/> says little more than a soak round does.</summary>
     public const int MinMultiple = 2;
+
+    /// <summary>The growth for the writes of a soak round.</summary>
+    public double PerSoak => Grown / Multiple;
 }
 
 /// <summary>
@@ -15,7 +18,7 @@ public readonly record struct MagnifiedGrowth(double Grown, double Multiple)
 public readonly record struct MagnifiedPair(MagnifiedGrowth Baseline, MagnifiedGrowth Candidate)
 {
     /// <summary>The candidate's growth beyond the baseline's, for the writes of a soak round.</summary>
-    public double Excess => (Candidate.Grown / Candidate.Multiple) - (Baseline.Grown / Baseline.Multiple);
+    public double Excess => Candidate.PerSoak - Baseline.PerSoak;
 
     /// <summary>Returns the most that the candidate can leak in the writes of a soak round.</summary>
     /// <param name="reserve">The amount by which its heap may have shrunk meanwhile.</param>

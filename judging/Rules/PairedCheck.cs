@@ -15,8 +15,8 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
     /// <summary>True if rounds of every kind add a pair, and not only those of <see cref="Round"/>.</summary>
     public bool IsInAllRounds { get; init; }
 
-    /// <summary>The result of the leak round, or null if none counts.</summary>
-    public MagnifiedPair? Magnified { get; init; }
+    /// <summary>The results of the leak rounds that count.</summary>
+    public IReadOnlyList<MagnifiedPair> Magnified { get; init; } = [];
 
     /// <summary>The verdict, or null if the metric was not measured.</summary>
     public FailState? State
@@ -44,6 +44,9 @@ public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule,
 
     /// <summary>True if the candidate does not look worse, but the pairs cannot rule out a large leak yet.</summary>
     public bool MayHideLeak => Leak is { IsSmall: false } && Rule!.JudgeByCount(Pairs) == FailState.Kept;
+
+    /// <summary>True if a leak round is due. If the soak rounds look worse, more of those settle it sooner.</summary>
+    public bool NeedsLeakRound => Leak is { NeedsLeakRound: true } && Rule!.JudgeByCount(Pairs) == FailState.Kept;
 
     private EventCount Events => EventCount.From([.. Pairs.Select(pair => (pair.Baseline > 0, pair.Candidate > 0))]);
 }

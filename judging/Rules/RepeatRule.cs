@@ -77,15 +77,20 @@ public sealed record RepeatRule(Direction Direction, double Margin, int Repeats)
 
     public double WorstBaseline(IReadOnlyList<FlooredPair> pairs) => pairs.Select(pair => pair.Baseline).MaxBy(Badness);
 
-    public FailState Judge(IReadOnlyList<FlooredPair> pairs, MagnifiedPair? magnified = null)
+    public FailState Judge(IReadOnlyList<FlooredPair> pairs, IReadOnlyList<MagnifiedPair>? magnified = null)
     {
         FailState counted = JudgeByCount(pairs);
-        if (!BoundsLeak || counted == FailState.Open)
+        if (!BoundsLeak)
         {
             return counted;
         }
 
-        LeakEstimate leak = LeakEstimate.From(pairs, Margin, magnified);
+        LeakEstimate leak = LeakEstimate.From(pairs, Margin, magnified ?? []);
+        if (leak.IsShownByLeakRounds)
+        {
+            return FailState.Failed;
+        }
+
         bool isConfirmed = counted == FailState.Kept ? leak.IsSmall : leak.IsShown || FarWorse(pairs).Count >= Repeats;
         return isConfirmed ? counted : FailState.Open;
     }

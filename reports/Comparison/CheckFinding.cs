@@ -5,10 +5,13 @@ namespace Testbed.Reports;
 /// <summary>Collects a check's samples from pairs of runs, and describes its outcome.</summary>
 internal sealed class CheckFinding
 {
+    private readonly RunPair[] _leakRounds;
+
     /// <param name="round">The kind of round that produces the check's samples.</param>
-    /// <param name="leakRound">The pair of runs of the <see cref="RoundKind.Leak"/> round, if there was one.</param>
+    /// <param name="leakRounds">The pairs of runs of the <see cref="RoundKind.Leak"/> rounds, if there were any.</param>
     public CheckFinding(
-        Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs, RunPair? leakRound = null)
+        Metric metric, double margin, RoundKind round, IEnumerable<RunPair> pairs,
+        IEnumerable<RunPair>? leakRounds = null)
     {
         CheckSpec spec = metric.Check!;
         List<FlooredPair> values = [];
@@ -41,10 +44,11 @@ internal sealed class CheckFinding
         };
         Metric = metric;
         Runs = measured;
+        _leakRounds = [.. spec.BoundsLeak ? leakRounds ?? [] : []];
         Samples = new PairedCheck(metric.Name, round, rule, values)
         {
             LacksCandidate = lacksCandidate, IsInAllRounds = spec.Scope == CheckScope.AllRounds,
-            Magnified = spec.BoundsLeak && leakRound is { } longer ? Magnify(longer, measured) : null,
+            Magnified = [.. _leakRounds.Select(pair => Magnify(pair, measured)).OfType<MagnifiedPair>()],
         };
     }
 
@@ -62,7 +66,14 @@ internal sealed class CheckFinding
     public bool IsEvent => Samples.Rule is null;
 
     /// <summary>The last pair in which the candidate was worse than allowed. Throws if there is none.</summary>
-    public RunPair Example => WorsePairs.Last();
+    public RunPair Example => LeaksInLeakRounds ? _leakRounds[^1] : WorsePairs.Last();
+
+    /// <summary>True if the candidate grew much more than the baseline in the leak rounds.</summary>
+    public bool LeaksInLeakRounds => Samples.Leak is { IsSuspected: true };
+
+    /// <summary>The values of the rounds that show the candidate to be worse.</summary>
+    public IReadOnlyList<FlooredPair> Evidence => !LeaksInLeakRounds ? Values
+        : [.. Samples.Magnified.Select(pair => new FlooredPair(pair.Baseline.Grown, pair.Candidate.Grown, Floor: 0))];
 
     /// <summary>The metric's label, which also says when the candidate was worse if all such pairs agree.</summary>
     public string Label
@@ -97,7 +108,7 @@ internal sealed class CheckFinding
     {
         get
         {
-            double? most = (Samples with { Magnified = null }).Leak?.Most;
+            double? most = (Samples with { Magnified = [] }).Leak?.Most;
             return most > Samples.Leak?.Most && most > Allowed ? "+" + Metric.Format(most) : null;
         }
     }
@@ -124,6 +135,13 @@ internal sealed class CheckFinding
             {
                 return $"{Metric.Label} in {Values.Count(pair => pair.Candidate > 0)} of "
                     + $"{Units.Count(Values.Count, "run")} (baseline: {Values.Count(pair => pair.Baseline > 0)})";
+            }
+
+            if (LeaksInLeakRounds)
+            {
+                return $"{Metric.Label} {Metric.Format(Evidence.Average(pair => pair.Candidate))} against "
+                    + $"{Metric.Format(Evidence.Average(pair => pair.Baseline))} in {Units.Count(Evidence.Count, "leak round")} "
+                    + $"with {Units.Count((long)Samples.Magnified.Average(pair => pair.Candidate.Multiple))} times the writes";
             }
 
             string change = $"{Label} {Metric.Format(Candidate)} against {Metric.Format(Baseline)}";
@@ -171,7 +189,8 @@ internal sealed class CheckFinding
         {
             SoakRun run = new(findings);
             double multiple = usualWrites >= 1 ? run.WritesUntilLate / usualWrites.Value : 0;
-            return multiple >= MagnifiedGrowth.MinMultiple && run.MemoryGrowth is { } grown ? new(grown, multiple) : null;
+            bool isMagnified = multiple >= MagnifiedGrowth.MinMultiple;
+            return isMagnified && run.MemoryGrowth is { } grown ? new(grown, multiple) : null;
         }
     }
 

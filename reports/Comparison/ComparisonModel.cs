@@ -96,7 +96,7 @@ internal sealed class ComparisonModel
             CheckScope.FollowerKill => [In(HasKillRounds ? RoundKind.Kill : RoundKind.Main)],
             CheckScope.LeaderKill => [In(RoundKind.LeaderKill)],
             _ when Rules.HasBudget || Soaks.Any() =>
-                [new(check, margin, RoundKind.Soak, Soaks, pairs[RoundKind.Leak].FirstOrDefault())],
+                [new(check, margin, RoundKind.Soak, Soaks, pairs[RoundKind.Leak])],
 
             // If the user supplied the runs, they substitute for soak rounds.
             _ => [new(check, margin, RoundKind.Soak, pairs[RoundKind.Main].Where(pair => !pair.IsSliced))],

@@ -150,7 +150,8 @@ internal sealed record GateCoverage(
             yield return PlainAnswer.List([.. series.Unanswered.Select(metric => metric.Label)]) + " (too many operations failed)";
         }
 
-        foreach (Threshold unjudged in series.Thresholds.ExceptBy(series.Limits.Select(each => each.Limit), each => each.Text))
+        IEnumerable<string> judged = series.Limits.Select(each => each.Limit);
+        foreach (Threshold unjudged in series.Thresholds.ExceptBy(judged, each => each.Text))
         {
             yield return $"the limit \"{unjudged.Text}\", which no run could judge";
         }

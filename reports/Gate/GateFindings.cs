@@ -101,11 +101,12 @@ public sealed record GateFindings
                 yield break;
             }
 
+            // The digest covers only the file that is started.
             bool areSourcesKnown = Baseline.Commit is not null && Candidate.Commit is not null;
             yield return areSourcesKnown && Baseline.Commit != Candidate.Commit
                 ? "Different sources gave the same program. Unless it loads the changed code from its own checkout, "
                     + "both sides ran one build."
-                : "The baseline and the candidate are the same program.";
+                : "The baseline and the candidate are the same program, apart from any other files that it loads.";
         }
     }
 

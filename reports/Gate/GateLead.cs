@@ -82,11 +82,11 @@ internal sealed record GateLead(
     }
 
     private static GateLead Of(CheckFinding outcome) => new(
-        outcome.Label, outcome.Example, [.. outcome.Values.Select(pair => pair.Baseline)],
-        [.. outcome.Values.Select(pair => pair.Candidate)], outcome.Metric.Format, outcome.Metric.Check!.Curve)
+        outcome.Label, outcome.Example, [.. outcome.Evidence.Select(pair => pair.Baseline)],
+        [.. outcome.Evidence.Select(pair => pair.Candidate)], outcome.Metric.Format, outcome.Metric.Check!.Curve)
     {
         NeedsKill = outcome.IsEvent || outcome.Metric.Name == GateChecks.Recovery,
-        Limit = Units.Finite(outcome.Limit),
+        Limit = outcome.LeaksInLeakRounds ? null : Units.Finite(outcome.Limit),
     };
 
     private static GateLead Of(ComparisonModel model, MetricOutcome outcome)

@@ -74,8 +74,30 @@ internal abstract class Builds : IAsyncDisposable
         {
             sources[0] = await BaselineForAsync(tree, baseline, sources[0], candidate, sources[1].Commit, cancel);
         }
+        else if (IsToBeBuilt(baseline) && await tree.IsBranchAsync(baseline[OfGit.Length..], cancel))
+        {
+            sources[0] = await TipForProgramAsync(tree, baseline, sources[0], cancel);
+        }
 
         return sources;
+    }
+
+    /// <summary>A given program has no known commit, but it was probably built from the work tree.</summary>
+    private static async Task<Source> TipForProgramAsync(
+        SourceTree tree, string baseline, Source tip, CancellationToken cancel)
+    {
+        var head = await tree.CommitAsync("HEAD", cancel);
+        if (await tree.MergeBaseAsync(tip.Commit, head, cancel) is not { } fork || fork == tip.Commit)
+        {
+            return tip;
+        }
+
+        var ahead = await tree.CountAheadAsync(tip.Commit, head, cancel);
+        return tip with
+        {
+            Remark = $"The candidate's commit is unknown, so it was compared with the tip of {baseline}. The work tree "
+                + $"lacks {Units.Count(ahead, "commit")} of that; for their merge base, use --baseline git:{fork[..7]}.",
+        };
     }
 
     /// <summary>

@@ -41,20 +41,26 @@ internal sealed partial class ProgramFiles
         return "sha256:" + Convert.ToHexStringLower(hash.Hash!);
     });
 
-    /// <summary>Records a program, the files and images that it names if it is a script, and its checkout.</summary>
+    /// <summary>Records a program, its libraries, its checkout, and what it names if it is a script.</summary>
     /// <param name="checkout">The directory in which the program was built, or null if it was given.</param>
     public static async Task<ProgramFiles> RecordAsync(string program, string? checkout, CancellationToken cancel)
     {
         var files = new ProgramFiles();
         var words = new DiskGuard().Try(() => WordsOfScript(program)) ?? [];
-        foreach (var path in words.Where(IsOrdinaryFile).Prepend(program))
+        var listing = OperatingSystem.IsLinux() ? await ProgramRun.TryRunAsync(["ldd", program], cancel) : null;
+        var libraries = Word().Matches(listing ?? "").Select(word => word.Value);
+        List<string> named = [program, .. words.Concat(libraries).Where(IsOrdinaryPath)];
+        foreach (var path in named.Where(File.Exists))
         {
             files._stamps[path] = StampOf(path);
         }
 
         if (checkout is not null)
         {
-            files.Walk(checkout);
+            // A program may load whatever lies beside it, or beside the files that it names.
+            var places = named.Select(path => Directory.Exists(path) ? path : Resolve(path).DirectoryName!)
+                .Prepend(Path.GetDirectoryName(program)!);
+            files.Walk(checkout, places.Where(MayHoldBuild).Distinct());
         }
 
         files._engine = words.FirstOrDefault(word => Path.GetFileName(word) is "docker" or "podman");
@@ -87,24 +93,30 @@ internal sealed partial class ProgramFiles
         return Invariant($"{file.FullName} {file.Length} {file.LastWriteTimeUtc.Ticks}");
     });
 
-    private static bool IsOrdinaryFile(string word) =>
-        word.Split('/') is ["", not ("dev" or "proc" or "sys"), ..] && File.Exists(word);
+    private static bool IsOrdinaryPath(string word) =>
+        word.Split('/') is ["", not ("dev" or "proc" or "sys"), ..] && Path.Exists(word);
+
+    /// <summary>Returns false for a directory that belongs to the system, or in which other programs write.</summary>
+    private static bool MayHoldBuild(string directory) =>
+        directory.Split('/', StringSplitOptions.RemoveEmptyEntries) is [not ("usr" or "lib" or "etc" or "var" or "run"), _, ..];
 
     private static string[] WordsOfScript(string program)
     {
         var text = Resolve(program).Length <= MaxScriptBytes ? File.ReadAllText(program) : "";
         var isScript = text.StartsWith("#!", StringComparison.Ordinal);
-        return isScript ? [.. Word().Matches(text).Select(word => word.Value)] : [];
+
+        // A default such as ${IMAGE:-store:dev} is a word of its own.
+        return isScript ? [.. Word().Matches(text.Replace(":-", " ", StringComparison.Ordinal)).Select(word => word.Value)] : [];
     }
 
     [GeneratedRegex(@"[\w./:@+-]+")]
     private static partial Regex Word();
 
-    /// <summary>Records the files below a directory, and follows links to other directories once.</summary>
-    private void Walk(string checkout)
+    /// <summary>Records the files below some directories, and follows links to other directories once.</summary>
+    private void Walk(string checkout, IEnumerable<string> others)
     {
-        Queue<string> directories = new([checkout]);
-        HashSet<string> linked = [];
+        HashSet<string> linked = [.. others.Where(IsApart)];
+        Queue<string> directories = new([checkout, .. linked]);
         var disk = new DiskGuard();
         while (_stamps.Count < MaxFiles && directories.TryDequeue(out var directory))
         {
@@ -130,9 +142,10 @@ internal sealed partial class ProgramFiles
             }
 
             var path = Path.TrimEndingDirectorySeparator(Resolve(entry.FullName).FullName);
-            var containsCheckout = !Path.GetRelativePath(path, checkout).StartsWith("..", StringComparison.Ordinal);
-            return !containsCheckout && linked.Add(path);
+            return IsApart(path) && linked.Add(path);
         }
+
+        bool IsApart(string path) => Path.GetRelativePath(path, checkout).StartsWith("..", StringComparison.Ordinal);
     }
 
     /// <summary>Lists the images as "NAME:TAG ID", or nothing if the program names no container engine.</summary>

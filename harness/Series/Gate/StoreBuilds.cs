@@ -97,8 +97,8 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
                 : replaced.Replace(checkout + Path.DirectorySeparatorChar, "", StringComparison.Ordinal);
             UsageException.ThrowIf(isProgram || !Force, TableLayout.Printable(
                 $"building {second.Name} replaced {what}, which is also part of {first.Name}, so both sides "
-                + "would run the same build; let build.command keep its output in its own checkout, for example by "
-                + "copying it there with cp -RL"
+                + "would run the same build; let build.command keep its output in its own checkout, as with "
+                + "cp -RL, or give each image its own tag"
                 + (isProgram ? "" : ", or ignore the change with --force")));
         }
 

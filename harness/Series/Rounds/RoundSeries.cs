@@ -162,7 +162,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             if (kind == RoundKind.Soak && _plan.IsGate)
             {
                 SeparateSidesIfStalled(runs[0].Summary);
-                OfferLeakRound(first.Load);
+                OfferLeakRound(first.Load, runs[0].Summary);
             }
         }
 
@@ -212,10 +212,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         }
     }
 
-    /// <summary>Lets the judge ask for a leak round, if one can make many more writes than the soak round did.</summary>
-    private void OfferLeakRound(LoadSettings soak)
+    /// <summary>Lets the judge ask for a leak round, if one can make many more writes than the soak round.</summary>
+    private void OfferLeakRound(LoadSettings soak, Summary summary)
     {
-        if (Soaks == 1 && _plan.Sides[0].Load.OperationCount is null && _plan.Soak!.LeakNanos(soak) is { } nanos)
+        var writes = summary.Operations.Any(each => OperationNames.IsWrite(each.Operation));
+        if (Soaks == 1 && writes && _plan.Sides[0].Load.OperationCount is null
+            && _plan.Soak!.LeakNanos(soak) is { } nanos)
         {
             _plan = _plan with { LeakNanos = nanos };
             _shares[RoundKind.Leak] = new RoundShare(RoundKind.Leak, Weight: 1);

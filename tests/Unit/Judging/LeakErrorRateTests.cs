@@ -14,7 +14,7 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
     private const int Gates = 5_000;
 
     /// <summary>The rule's constants were chosen with other seeds.</summary>
-    private const int Seed = 20_270_104;
+    private const int Seed = 20_270_106;
 
     /// <summary>The ways in which launches differ. Each has a mean of 0 and a deviation of 1.</summary>
     private static readonly Dictionary<string, Func<Random, double>> Noises = new()
@@ -82,10 +82,11 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
         PairedCheck check = new("memory-growth", RoundKind.Soak, rule, []);
         do
         {
-            if (check is { MayHideLeak: true, Magnified: null })
+            if (check.NeedsLeakRound)
             {
                 FlooredPair longer = Launch(furtherGrowth, multiple * leak);
-                check = check with { Magnified = new(new(longer.Baseline, multiple), new(longer.Candidate, multiple)) };
+                MagnifiedPair pair = new(new(longer.Baseline, multiple), new(longer.Candidate, multiple));
+                check = check with { Magnified = [.. check.Magnified, pair] };
                 soaksLeft -= 2;
             }
             else
@@ -94,7 +95,7 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
                 soaksLeft--;
             }
         }
-        while (soaksLeft > 0 && check.State == FailState.Open);
+        while (soaksLeft > 0 && (check.State == FailState.Open || check.NeedsLeakRound));
 
         return check.State!.Value;
 

@@ -126,6 +126,21 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
+    [InlineData("SETUP_TEST_SYNC", "always", true)]
+    [InlineData("SETUP_TEST_HOME", "/opt/store", false)]
+    [InlineData("SETUP_TEST_PASSWORD", "hunter2", false)]
+    public async Task A_variable_of_a_description_counts_unless_it_is_a_place_or_a_secret(
+        string name, string value, bool counts)
+    {
+        Environment.SetEnvironmentVariable(name, value);
+        Write("mine.json", $$"""{ "promises": "linearizable", "client": "resp", "start": { "program": "a", "arguments": ["{env:{{name}}}"] } }""");
+
+        var setup = ResolvedSetup.Of(await RequestAsync("--system mine.json"));
+
+        Assert.Equal(counts ? value : null, setup.GetValueOrDefault(name));
+    }
+
+    [Theory]
     [InlineData("--clients 1", "--clients differs: 64 / 1")]
     [InlineData("--kill 1 --kill-role primary", "--kill differs: default / 1|--kill-role differs: default / primary")]
     [InlineData("-p writeallfields=false", "writeallfields differs: true / false")]

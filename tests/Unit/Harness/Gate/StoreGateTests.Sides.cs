@@ -24,8 +24,14 @@ public sealed partial class StoreGateTests
     [InlineData("cp version $S/v$(cat version); ln -sf $S/v$(cat version) $S/last; mkdir out; ln -s $S/last out/store", "out/store", false)]
     [InlineData("cp version $S/code.so; mkdir out; echo > out/store; ln -s $S lib; ln -s .. $S/up; ln -s . self", "lib/code.so", true)]
     [InlineData("cp version $S/real; mkdir out; printf '#!/bin/sh\\nexec %s\\n' $S/real > out/store", "/real", true)]
-    [InlineData("printf '#!/bin/sh\\necho mine:latest %s\\n' $(cat version) > $S/id; test -e $S/docker || printf '#!/bin/sh\\nsh %s\\n' $S/id > $S/docker; "
+    [InlineData("mkdir -p $S/.engine; printf '#!/bin/sh\\necho mine:latest %s\\n' $(cat version) > $S/.engine/id; test -e $S/docker || printf '#!/bin/sh\\nsh %s\\n' $S/.engine/id > $S/docker; "
         + "chmod +x $S/docker; mkdir out; printf '#!/bin/sh\\n%s run -i mine\\n' $S/docker > out/store", "the image mine:latest", true)]
+    [InlineData("cp version $S/main.js; mkdir out; printf '#!/bin/sh\\nexec node %s\\n' $S > out/store", "/main.js", true)]
+    [InlineData("test -e $S/store || echo > $S/store; cp version $S/engine.js; mkdir out; ln -s $S/store out/store", "/engine.js", true)]
+    [InlineData("echo \"int v = $(cat version);\" | gcc -shared -xc - -o $S/libv.so; mkdir out; "
+        + "echo 'extern int v; int main() { return v; }' | gcc -xc - -L$S -lv -Wl,-rpath,$S -o out/store", "/libv.so", true)]
+    [InlineData("mkdir -p $S/.engine; printf '#!/bin/sh\\necho mine:dev %s\\n' $(cat version) > $S/.engine/id; test -e $S/docker || printf '#!/bin/sh\\nsh %s\\n' $S/.engine/id > $S/docker; "
+        + "chmod +x $S/docker; mkdir out; printf '#!/bin/sh\\n%s run ${I:-mine:dev}\\n' $S/docker > out/store", "the image mine:dev", true)]
     public async Task A_build_that_replaces_a_part_of_the_other_side_is_refused(
         string script, string part, bool canBeForced)
     {
@@ -142,10 +148,12 @@ public sealed partial class StoreGateTests
     [InlineData("git:main", "git:fork", "main", "whose changes count too")]
     [InlineData("git:HEAD", "git:main", "docs", "whose changes count too")]
     [InlineData("git:unchanged", null, "fork", null)]
+    [InlineData("git:main", "make.sh", "main", "commit is unknown, so it was compared with the tip of git:main")]
     public async Task A_branch_means_the_point_where_the_candidate_left_it_and_any_other_revision_means_itself(
         string baseline, string? candidate, string expected, string? remark)
     {
         await BehindMainAsync();
+        await ProgramRun.RunAsync(["chmod", "+x", candidate == "make.sh" ? candidate : "."], _cli.DirectoryPath, null, Cancel);
         using var runs = new FakeRuns();
         string[] other = candidate is null ? [] : ["--candidate", candidate];
 

@@ -112,6 +112,26 @@ public sealed class GateLeakTests
         Assert.Equal(state, Growth(series).State);
     }
 
+    [Theory]
+    [InlineData(1, FailState.Open, "1.40 GB against 240 MB in 1 leak round with 10 times the writes")]
+    [InlineData(3, FailState.Failed, "1.40 GB against 240 MB in 3 leak rounds with 10 times the writes")]
+    public void A_leak_that_the_free_space_of_a_heap_absorbs_in_soak_rounds_fails_by_its_leak_rounds(
+        int rounds, FailState state, string words)
+    {
+        GateSeries series = Series(new(0.1), 220, 220, soaks: 3);
+        Assert.True(Growth(series).Samples is { State: FailState.Kept, NeedsLeakRound: true });
+
+        for (int i = 0; i < rounds; i++)
+        {
+            series.Add(new(Grown(RoundKind.Leak, 240, 400_000), Grown(RoundKind.Leak, 1_400, 400_000)));
+        }
+
+        CheckFinding growth = Growth(series);
+        Assert.Equal((state, rounds < 3), (growth.State, growth.Samples.NeedsLeakRound));
+        Assert.Contains(words, growth.Sentence, StringComparison.Ordinal);
+        Assert.Equal(RoundKind.Leak, growth.Example.Candidate.Run.Manifest.Round);
+    }
+
     [Fact]
     public void A_pass_by_a_leak_round_does_not_rule_out_a_leak_that_grows_with_time()
     {
