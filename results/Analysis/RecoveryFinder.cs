@@ -147,6 +147,13 @@ internal sealed class RecoveryFinder
         var took = (Baseline.HasStages ? Took(proven, Lull) : null) ?? Took(proven, Brief);
         var least = _disturbed.Count == 0 ? null
             : Took(Math.Max(earliest(true), firstSuccess ?? 0), Brief, isLenient: true);
+        if (least < took && !new Period(recovery.FromNs, recovery.FromNs + least.Value + (Brief * Window))
+            .Among(_disturbed).Any())
+        {
+            // Service had been normal for a second when the machine paused, so the pause does not lengthen this.
+            took = least;
+        }
+
         least -= new Period(recovery.FromNs, recovery.FromNs + least ?? 0).CoveredBy(_disturbed);
         var judged = recovery with { TookNs = took, UndisturbedNs = least >= took ? null : least };
         if (took is not null)
