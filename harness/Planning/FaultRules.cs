@@ -133,7 +133,7 @@ internal static class FaultRules
         var needsRoles = run.Faults.Failovers == 0
             && plan.Faults.Any(fault => fault.Target.Kind is TargetKind.Leader or TargetKind.Follower);
         UsageException.ThrowIf(needsRoles && !found.HasLeader,
-            $"no single node says that it is the primary; name a node, as in --fault {(found.Pods is null ? "kill" : "delete")}:n0@10s ({found.Describe()})",
+            $"no single node says that it is the primary; name a node by its number, as in --fault {(found.Pods is null ? "kill" : "delete")}:0@10s for the first of these {found.Describe()}",
             Flags.Schedule);
 
         var deletions = plan.Faults.Where(fault => fault.Kind == FaultKinds.Delete);

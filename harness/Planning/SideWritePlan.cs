@@ -88,6 +88,6 @@ internal static class SideWritePlan
         }
 
         var lack = store.KeepsConnection && kept == 0 ? "; too few connections are free to test a kept one" : "";
-        return $"about {SideWrites.PerSecond} more writes a second {way}; they are checked, and their outages are reported{lack}";
+        return $"about {SideWrites.PerSecond} more writes a second {way}; they are checked, and their downtime is reported{lack}";
     }
 }

@@ -67,6 +67,7 @@ internal sealed class ClusterWatch : IDisposable
         {
             AllCaughtUpNanos = CatchUp.AllCaughtUpNanos,
             PromptSuccesses = recorder.CountPromptSuccesses,
+            NameOf = node => run.Store.Containers?.Nodes[node].ShortName,
 
             // A gate needs the phase "recovered" to judge a build that stays slow after a node's return.
             Goodput = run.Context.Round == RoundKind.Main
@@ -136,9 +137,9 @@ internal sealed class ClusterWatch : IDisposable
     public long MaxHeldNanos => _failovers is null ? _waiter?.MaxNanos ?? 0
         : FailoverPlan.LimitNanos(_run.Faults, _run.Load) - _run.Load.DurationNanos;
 
-    /// <summary>The cause for the verdict if the failovers or the upgrade did not finish, and otherwise null.</summary>
-    public Cause? Shortfall => _upgrade?.WhyUnfinished is { } why
-        ? new Cause(CauseKind.UpgradeUnfinished, why) : _failovers?.Shortfall();
+    /// <summary>The causes for the verdict if the failovers or the upgrade did not finish.</summary>
+    public IEnumerable<Cause> Shortfall => _upgrade?.WhyUnfinished is { } why
+        ? [new Cause(CauseKind.UpgradeUnfinished, why)] : _failovers?.Shortfall() ?? [];
 
     private long HeldNanos => _waiter?.HeldNanos ?? 0;
 

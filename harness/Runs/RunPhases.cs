@@ -82,9 +82,9 @@ internal sealed class RunPhases(
             await (App?.StopAsync() ?? Task.CompletedTask);
             await LookAtStoreAsync(cancel);
             Found = Found with { Causes = [.. Found.Causes, .. cluster.Flaws] };
-            if (_hasMeasured && watch.Shortfall is { } shortfall)
+            if (_hasMeasured)
             {
-                Found = Found.With(shortfall.Kind, shortfall.Detail);
+                Found = Found with { Causes = [.. Found.Causes, .. watch.Shortfall] };
             }
 
             var observed = load.Report(await watch.StopAsync(Found));

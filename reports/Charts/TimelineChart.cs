@@ -103,7 +103,7 @@ internal static class TimelineChart
 
         string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
         return stalls.Length == 0 ? $"{rate}, {nodes} for part of the run{lost}{disturbed}"
-            : $"{rate}; {nodes} for part of the run; longest time without a response at a fault: {stalls}{lost}{disturbed}";
+            : $"{rate}; {nodes} for part of the run; longest wait at a fault: {stalls}{lost}{disturbed}";
     }
 
     private static string Rate(Findings findings)

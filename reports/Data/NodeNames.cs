@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Testbed.Faults;
 using Testbed.Operations;
 using Testbed.Results;
@@ -5,7 +6,7 @@ using Testbed.Results;
 namespace Testbed.Reports;
 
 /// <summary>Names nodes after a user's containers, and groups of nodes after their sites.</summary>
-internal static class NodeNames
+internal static partial class NodeNames
 {
     public static NodeContainer? ContainerOf(RunData run, string node) =>
         run.Manifest.Containers?.FirstOrDefault(each => each.Node == node);
@@ -14,9 +15,16 @@ internal static class NodeNames
     public static string Short(RunData run, string node) =>
         ContainerOf(run, node)?.Service ?? AddressOf(run, node) ?? node;
 
+    /// <summary>Puts names in place of the ids in a message of a client or a check, which know only ids.</summary>
+    public static string InText(RunData run, string text)
+    {
+        bool namesLookLikeIds = run.Manifest.Containers?.Any(each => Id().IsMatch(each.Service)) == true;
+        return namesLookLikeIds ? text : Id().Replace(text, id => Short(run, id.Value));
+    }
+
     /// <summary>Returns a name such as "n1 (db)".</summary>
     public static string Of(RunData run, string node) =>
-        ContainerOf(run, node) is { } container ? $"{node} ({container.Service})" : node;
+        Short(run, node) is var name && name != node ? $"{node} ({name})" : node;
 
     /// <summary>Returns the target of a fault with the role that it had then, such as "n1 (db, primary)".</summary>
     public static string Of(RunData run, FaultRow fault)
@@ -101,4 +109,7 @@ internal static class NodeNames
             _ => "replica",
         };
     }
+
+    [GeneratedRegex(@"(?<![^\s(])n\d+(?=$|[\s,;)]|[.:](\s|$))")]
+    private static partial Regex Id();
 }

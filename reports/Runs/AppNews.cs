@@ -182,7 +182,7 @@ internal static partial class AppNews
     private static Failover? FailoverOf(AppRecovery recovery, Findings findings) =>
         findings.Series?.Attempts.FirstOrDefault(each => recovery.FaultIds.Contains(each.FaultId));
 
-    /// <summary>Returns the figure by which the application was judged, or without an outage the longest wait.</summary>
+    /// <summary>Returns the application's downtime, or without an outage its longest wait.</summary>
     private static string DatabaseDown(AppRecovery recovery, Findings findings) => Units.Nanos(
         recovery.DatabaseDownNs > 0 ? recovery.DatabaseDownNs : FailoverOf(recovery, findings)?.WritesDownNs ?? 0);
 

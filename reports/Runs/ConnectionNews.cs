@@ -11,7 +11,7 @@ internal static class ConnectionNews
         if (OutageCauses.BeyondLoad(run.KeptWrites, run) is [_, ..] held)
         {
             string fate = Longest(held).Failed > 0 ? "had its writes refused" : "was left waiting";
-            yield return new News(NewsRank.Outage, $"A client that stayed connected {fate} {Lengths(held)}")
+            yield return new News(RankOf(held, findings), $"A client that stayed connected {fate} {Lengths(held)}")
             {
                 Next = "give your driver a timeout, and let it reconnect after a failed write",
             };
@@ -19,9 +19,13 @@ internal static class ConnectionNews
 
         if (OutageCauses.BeyondLoad(run.FreshWrites, run) is [_, ..] refused)
         {
-            yield return new News(NewsRank.Outage, "New connections failed " + Lengths(refused));
+            yield return new News(RankOf(refused, findings), "New connections failed " + Lengths(refused));
         }
     }
+
+    private static NewsRank RankOf(List<SideOutage> outages, Findings findings) =>
+        findings.Outages.All(outage => 2 * outage.LengthNs < Longest(outages).LengthNs)
+            ? NewsRank.LongerOutage : NewsRank.Outage;
 
     private static SideOutage Longest(List<SideOutage> outages) => outages.MaxBy(outage => outage.LengthNs)!;
 

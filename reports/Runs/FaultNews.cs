@@ -16,7 +16,7 @@ internal static class FaultNews
         if (applied.Length > 0 && findings.Series is null && findings.Run.Summary.Verdict.Counts())
         {
             string text = container?.Text ?? OfOneKind(applied, findings) ?? Listed(applied, findings.Run);
-            yield return new News(NewsRank.Faults, text);
+            yield return new News(NewsRank.Faults, text) { IsContext = true };
         }
         else if (container is not null)
         {

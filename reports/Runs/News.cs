@@ -14,6 +14,9 @@ internal enum NewsRank
 
     /// <summary>The faults that were injected, and that no operation failed.</summary>
     Faults,
+
+    /// <summary>An outage of other clients that was much longer than any of the load's.</summary>
+    LongerOutage,
     Outage,
 
     /// <summary>The result of the check, in a run that asks no other question.</summary>
@@ -29,6 +32,9 @@ internal sealed record News(NewsRank Rank, string Text)
 {
     /// <summary>A few words that open the result if this is the worst news, but too long for the first line.</summary>
     public string? Title { get; init; }
+
+    /// <summary>True if this only says what was done to the store. It never displaces its effect.</summary>
+    public bool IsContext { get; init; }
 
     /// <summary>The step that the user should take, as an imperative clause. Null if there is none.</summary>
     public string? Next { get; init; }

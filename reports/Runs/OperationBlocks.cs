@@ -27,7 +27,7 @@ internal static class OperationBlocks
         ]);
     }
 
-    /// <summary>Shows three periods in place of the five phases, of which the middle one has the worst figures.</summary>
+    /// <summary>Shows three periods in place of the five phases. The middle one has the worst figures.</summary>
     public static Block[] ForScreen(Findings findings)
     {
         IEnumerable<PhaseGroup> groups = PhasesOf(findings).GroupBy(phase => phase switch

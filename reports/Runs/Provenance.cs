@@ -66,7 +66,7 @@ internal static class Provenance
         "Shaded intervals run from when a fault was actually applied to when it was healed.",
         "An outage lasts from the first request without a prompt answer until the next success, whatever the timeout. "
         + "If requests only waited and none failed, it is called a stall. "
-        + "The time without a response at a fault is the length of its outage, or below 100 ms the longest wait of a request that met it. "
+        + "The longest wait at a fault is the length of its outage, or below 100 ms the longest wait of a request that met it. "
         + "\"Noticed\" and \"full service\" (five stable seconds) are measured from the fault, with a resolution of 100 ms.",
         "Lost writes are a lower bound: a loss cannot be detected if the write was overwritten before being read.",
         .. runs.All(r => r.Run.Manifest.SystemFacts.HidesStored) ? Array.Empty<string>() :

@@ -46,9 +46,16 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
     public static RunHeadline Of(Findings findings)
     {
         List<News> news = [.. Sources.SelectMany(source => source(findings)).OrderBy(each => each.Rank)];
-        string[] sentences = [.. news.Select(each => Sentence(each.Text, findings.Run))];
-        string[] next = [.. news.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps)];
         int room = MaxWords - WordsIn(findings.Standing.Word);
+        if (news is [{ IsContext: true } context, { Rank: not NewsRank.Aftermath } effect, ..]
+            && WordsIn(context.Text) + WordsIn(effect.Text) > room)
+        {
+            news.Reverse(0, 2);
+        }
+
+        string[] sentences =
+            [.. news.Select(each => Sentence(NodeNames.InText(findings.Run, each.Text), findings.Run))];
+        string[] next = [.. news.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps)];
         int count = 0;
         while (count < sentences.Length && sentences.Take(count + 1).Sum(WordsIn) <= room)
         {
@@ -80,7 +87,7 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
         NewsRank.Violation or NewsRank.WrongAnswer => "The store lost data or gave wrong answers",
         NewsRank.NotTested => "The run did not test all that it should have",
         NewsRank.MissedLimit => "A limit was missed",
-        NewsRank.Outage or NewsRank.Stall => "The store did not serve all requests in time",
+        NewsRank.LongerOutage or NewsRank.Outage or NewsRank.Stall => "The store did not serve all requests in time",
         _ => "No anomaly was found",
     };
 

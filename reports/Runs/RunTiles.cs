@@ -36,7 +36,7 @@ internal static class RunTiles
         if (series.WorstWritesDownNs is long worst)
         {
             Outage[] outages = [.. series.Completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
-            string name = outages.All(outage => outage.IsStall) ? "writes waited" : "writes down";
+            string name = outages.All(outage => outage.IsStall) ? "longest wait" : "downtime";
             string bound = outages.Any(outage => outage.IsLowerBound) ? "at least " : "";
             string context = series.Completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
             yield return new KeyTile(name, Units.Nanos(series.MedianWritesDownNs), context);
@@ -163,7 +163,7 @@ internal static class RunTiles
             // Over a series of failovers, the p99 would only repeat their length.
             if ((!double.IsFinite(p99) || findings.Series is not null) && Calm(CalmLatency.Before) is double before)
             {
-                yield return new(name, Units.Micros(before), "before the outage"
+                yield return new(name, Units.Micros(before), "before the downtime"
                     + (Calm(CalmLatency.After) is double after ? $"; {Units.Micros(after)} after" : ""));
             }
             else if (double.IsFinite(p99))
@@ -214,7 +214,7 @@ internal static class RunTiles
         }
         else if (findings.Deepest is not null)
         {
-            yield return new("longest stall", Units.Nanos(findings.StallNs),
+            yield return new("longest wait", Units.Nanos(findings.StallNs),
                 "at a fault" + FaultSentences.Doubt(findings.AreFaultsDisturbed));
         }
     }

@@ -103,7 +103,7 @@ internal static class ScreenSummary
             new("network", NetworkText.Lines(findings)),
             has(Part.Distance) ? new("network", PoolText.RoundTrip(summary)) : null,
             has(Part.Distance) ? LoadPhaseText.Line(findings) : null,
-            new("note", [.. RunDocument.Few(summary.Notes, note => note, "summary.txt", notes)]),
+            new("note", [.. RunDocument.Few(summary.Notes, note => NodeNames.InText(findings.Run, note), "summary.txt", notes)]),
             has(Part.Terms) ? SummaryTerms.Of(findings) : null,
             RunDocument.ReportPath(findings.Run),
             new("more", $"summary.txt in the run's directory, or --verbose{more}"),

@@ -21,6 +21,6 @@ internal static class StopNews
         double from = findings.Clock.Seconds(stop.Period.From);
         string start = from < 0 ? "before the measurement" : $"at {Units.Seconds(from)}";
         string end = stop.HasEnded ? $"was back after {Units.Seconds(stop.Period.Length / 1e9)}" : "did not return";
-        return $"{NodeNames.Of(findings.Run, stop.Node)} went down {start}, and {end}";
+        return $"{NodeNames.Short(findings.Run, stop.Node)} went down {start}, and {end}";
     }
 }

@@ -24,7 +24,7 @@ internal static class VerdictNews
             _ => causes.Take(rank == NewsRank.Violation ? 1 : causes.Count).Select(cause => cause.Detail).Distinct(),
         };
         string? next = summary.Check.Counterexample is not null && rank == NewsRank.Violation
-            ? "read the counterexample below" : null;
+            ? "read the counterexample below" : causes.Select(cause => cause.Remedy).OfType<string>().FirstOrDefault();
         return texts.Select(text => new News(rank, text) { Title = title, Next = next });
     }
 

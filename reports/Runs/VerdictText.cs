@@ -30,6 +30,7 @@ public static class VerdictText
         else
         {
             clauses.AddRange(VerdictTable.Deciding(causes).Select(cause => cause.Detail).Distinct());
+            clauses.AddRange(VerdictTable.Deciding(causes).Select(cause => cause.Remedy).Distinct());
         }
 
         if (verdict == VerdictKind.Found)

@@ -10,6 +10,9 @@ public static class PoolText
     /// <summary>The mark of a point in a sweep at which the pool limited the load.</summary>
     internal const string Mark = "*";
 
+    /// <summary>What to do if operations found no free connection.</summary>
+    public const string Remedy = "lower --rate, or allow more connections with --client-setting pool_size=N";
+
     internal const string Advice = "raise the client setting 'pool_size'";
 
     private const string Limited = "the client's connections limited the load";
@@ -21,7 +24,7 @@ public static class PoolText
     /// <summary>Explains why a run did not send its load.</summary>
     public static string Unsent(PoolWaitMetrics wait) =>
         $"{Limited}: {Units.Percent((double)wait.GaveUp / wait.Operations)} of the operations found none free, and "
-        + $"were never sent; lower --rate, or {Advice}";
+        + "were never sent";
 
     internal static bool IsLimited(Summary run) => run.PoolWait is { ClientLimited: true };
 

@@ -19,7 +19,7 @@ public static class AppJudge
         var log = new AppLog(calls, calmUntil, endNanos, rate, stalls);
         var own = OutagesOf(log, database, [.. starts, .. database.Select(outage => outage.StartNs)]);
         var incidents = Incident.Group(faults, database, own, log.SlowNanos)
-            .Where(each => each.Faults.Count + each.AppOutages.Count > 0 || each.Outages.Any(outage => !outage.IsStall));
+            .Where(each => each.Faults.Count + each.AppOutages.Count > 0 || each.Outages.Any(one => !one.IsStall));
 
         var health = log.Health;
         if (health is AppHealth.Partial or AppHealth.Down && plansFaults && (faults.Count == 0 || WasFailingBefore()))
@@ -66,9 +66,9 @@ public static class AppJudge
     private static List<AppOutage> OutagesOf(AppLog log, IReadOnlyList<Outage> database, List<long> causeStarts)
     {
         // A brief stall while the database serves is the application's ordinary latency.
-        var down = Period.Union(database.Select(outage => outage.Time));
+        var down = Period.Union(database.Select(Period.Of));
         var found = log.Outages()
-            .Where(each => !each.IsStall || each.LengthNs >= log.SlowNanos || each.Time.Among(down).Any())
+            .Where(each => !each.IsStall || each.LengthNs >= log.SlowNanos || Period.Of(each).Among(down).Any())
             .Select(each => new AppOutage(each.StartNs, each.EndNs, each.IsPartial)).ToList();
         if (log.Health is AppHealth.Partial or AppHealth.Down)
         {
@@ -101,7 +101,7 @@ public static class AppJudge
         var (_, faults, database, outages) = incident;
         var down = outages.Sum(outage => outage.EndNs - outage.StartNs);
         var databaseDown = database.Sum(outage => outage.WriteNs > 0 ? outage.WriteTotalNs : outage.LengthNs);
-        var times = database.Select(each => each.Time).Concat(outages.Select(each => new Period(each.StartNs, each.EndNs)));
+        var times = database.Select(Period.Of).Concat(outages.Select(each => new Period(each.StartNs, each.EndNs)));
         var wasSeen = database.All(outage => outage.HasEnded) && !times.Any(IsUnseen);
         var outcome = health switch
         {

@@ -63,7 +63,8 @@ public sealed class AppLog
         _ended = [.. Judged(calls)];
 
         // The application's health is judged without the requests that a stall may have failed or delayed.
-        _judged = _ended.FindAll(call => !new Period(call.SentNanos, call.SentNanos + call.TookNanos).Among(_stalls).Any());
+        _judged = _ended.FindAll(call =>
+            !new Period(call.SentNanos, call.SentNanos + call.TookNanos).Among(_stalls).Any());
         _baseline = [.. _judged.TakeWhile(call => call.SentNanos + call.TookNanos < baselineEnd)];
 
         var recentFrom = nowNanos - Math.Max(ServiceRules.RecoveryNanos, 2 * SlowNanos);

@@ -37,7 +37,7 @@ public sealed record Incident(
         IEnumerable<Part> parts =
         [
             .. faults.Select(fault => new Part(fault.Time, fault)),
-            .. outages.Select(outage => new Part(outage.Time, outage)),
+            .. outages.Select(outage => new Part(Period.Of(outage), outage)),
             .. ofApp.Select(outage => new Part(new Period(outage.StartNs, outage.EndNs), outage)),
         ];
         List<List<Part>> groups = [];
@@ -62,7 +62,7 @@ public sealed record Incident(
 
     /// <summary>Gives each outage the faults that may have caused it.</summary>
     public static List<Outage> Attribute(IEnumerable<Outage> outages, IReadOnlyList<FaultTimes> faults) =>
-        [.. outages.Select(outage => outage with { FaultIds = CausesOf(outage.Time, faults) })];
+        [.. outages.Select(outage => outage with { FaultIds = CausesOf(Period.Of(outage), faults) })];
 
     /// <summary>
     /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed

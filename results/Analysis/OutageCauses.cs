@@ -10,9 +10,9 @@ public static class OutageCauses
     /// <summary>Returns the outages of writes beside the load that the load's own outages do not account for.</summary>
     public static List<SideOutage> BeyondLoad(SideWriteMetrics? writes, Summary run)
     {
-        var known = Period.Union((run.Outages ?? []).Where(each => each.WriteNs > 0).Select(each => each.Time));
+        var known = Period.Union((run.Outages ?? []).Where(each => each.WriteNs > 0).Select(Period.Of));
         return [.. (writes?.Outages ?? []).Where(
-            each => each.LengthNs - each.Time.CoveredBy(known) >= Outage.CalmNanos)];
+            each => each.LengthNs - Period.Of(each).CoveredBy(known) >= Outage.CalmNanos)];
     }
 
     /// <summary>
@@ -26,7 +26,7 @@ public static class OutageCauses
     {
         var dated = losses.Select(loss => new Loss(new Period(loss.Key.FromNanos, loss.Key.UntilNanos), loss.Value))
             .OrderByDescending(loss => loss.Period.From).ToList();
-        var down = outages.Select(outage => outage.Time).ToList();
+        var down = outages.Select(Period.Of).ToList();
         var byFirstSuspect = dated.ToLookup(loss => loss.Period.Among(down).Cast<Period?>().FirstOrDefault());
 
         // A loss without any outage proves another cause, which may also explain the losses that overlap it.

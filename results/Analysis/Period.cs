@@ -5,6 +5,10 @@ public readonly record struct Period(long From, long Until)
 {
     public long Length => Until - From;
 
+    public static Period Of(Outage outage) => new(outage.StartNs, outage.EndNs);
+
+    public static Period Of(SideOutage outage) => new(outage.StartNs, outage.EndNs);
+
     /// <summary>Returns disjoint periods, in order, that cover the same times.</summary>
     public static List<Period> Union(IEnumerable<Period> periods)
     {

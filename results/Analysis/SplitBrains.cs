@@ -126,7 +126,7 @@ public static class SplitBrains
     public static bool WasFenced(SplitBrain split, SideWriteMetrics? kept)
     {
         var time = new Period(split.StartNs, split.EndNs);
-        var blocked = Period.Union((kept?.Outages ?? []).Select(outage => outage.Time));
+        var blocked = Period.Union((kept?.Outages ?? []).Select(Period.Of));
         var covered = time.CoveredBy(blocked);
         return !split.DidHarm && covered > 0 && time.Length - covered < MinLengthNanos;
     }

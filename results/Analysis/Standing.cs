@@ -41,7 +41,8 @@ public sealed record Standing(string Word, Look Look)
         var isInvalid = summary.Verdict == VerdictKind.Invalid;
         var stop = summary.Reactions?.FirstOrDefault(reaction => reaction.IsStop && reaction.IsUnfair == isInvalid);
         var lacksSuccess = SuccessRule.WhyNoProof(summary.Operations) is not null;
-        var isPartlyJudged = summary.Causes.Any(cause => cause.Kind is CauseKind.PartlyJudged or CauseKind.NodeLeftDown);
+        var isPartlyJudged =
+            summary.Causes.Any(cause => cause.Kind is CauseKind.PartlyJudged or CauseKind.NodeLeftDown);
         var hasEndedEarly = summary.Causes.Any(cause => cause.Kind == CauseKind.EndedEarly);
         return summary switch
         {

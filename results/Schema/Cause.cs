@@ -161,6 +161,10 @@ public sealed record Cause(CauseKind Kind, string Detail)
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public string? Excuse { get; init; }
 
+    /// <summary>What the user should do about it, as an imperative clause.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Remedy { get; init; }
+
     public Blame Blame => BlameTable.Of(Kind);
 }
 

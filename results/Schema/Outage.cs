@@ -77,9 +77,6 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     [JsonIgnore]
     public bool IsStall => Failed == 0;
 
-    [JsonIgnore]
-    public Period Time => new(StartNs, EndNs);
-
     public long LengthOf(bool isRead) => isRead ? ReadNs : WriteNs;
 }
 

@@ -36,7 +36,4 @@ public sealed record SideOutage(long StartNs, long EndNs, long Failed, bool HasE
 
     [JsonIgnore]
     public long LengthNs => EndNs - StartNs;
-
-    [JsonIgnore]
-    public Period Time => new(StartNs, EndNs);
 }

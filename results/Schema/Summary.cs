@@ -139,7 +139,7 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SideWriteMetrics? FreshWrites { get; init; }
 
-    /// <summary>The longest time in which the relay to Pods carried nothing, and so may have hidden an outage.</summary>
+    /// <summary>The longest time in which the relay to Pods carried nothing. It may have hidden an outage.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LongestBlindNs { get; init; }
 

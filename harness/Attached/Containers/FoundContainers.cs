@@ -76,7 +76,7 @@ internal sealed record FoundContainers(
 
     public string Describe()
     {
-        var nodes = Nodes.Select((node, index) => $"n{index} is {node.Name}" + (node.Role == Membership.Primary ? " (primary)" : ""));
+        var nodes = Nodes.Select(node => node.Name + (node.Role == Membership.Primary ? " (primary)" : ""));
         return (Pods is null ? "containers: " : $"Pods in {Pods.Place}: ") + string.Join(", ", nodes)
             + (Others.Count == 0 ? "" : "; left alone: " + string.Join(", ", Others.Select(each => each.Name)));
     }

@@ -186,13 +186,13 @@ internal static class ContainerSurvey
         if (found.Writers == WriterLayout.Sharded && server is { Routers.Length: > 0 })
         {
             yield return "WARNING: unless you shard the run's collection, it is on one shard, and a fault in another "
-                + "causes no outage";
+                + "causes no downtime";
         }
 
         if (found.OnlyEntrance(store.AttachTo) is { } only)
         {
-            yield return $"WARNING: the load goes only to {found.Nodes[only].ShortName}, so a fault there is an outage "
-                + "of that address, whatever the other nodes do";
+            yield return $"WARNING: the load goes only to {found.Nodes[only].ShortName}, so a fault there means downtime "
+                + "for that address, whatever the other nodes do";
         }
 
         if (server is { Sentinels: not null } && !server.FollowsSentinels(store.ClientSettings)

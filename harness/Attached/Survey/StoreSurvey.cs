@@ -1,7 +1,6 @@
 using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
-using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores.External;
 
@@ -39,12 +38,6 @@ internal static class StoreSurvey
         if (store is { Nodes: > 1, Attached.Tolerance: null })
         {
             store = store with { System = store.System.WithRoles() };
-        }
-
-        if (hasFaults && store.Nodes > 1 && store.System.BuiltIn is null)
-        {
-            var names = store.AttachTo.Select((address, node) => $"{LinkPlan.NodeName(node)} is {address}");
-            store = store with { NodeNotes = [string.Join(", ", names), .. store.NodeNotes] };
         }
 
         var asked = store.AttachTo.Where(_ => store.Nodes > 1).ToList();

@@ -1,6 +1,5 @@
 using System.CommandLine;
 using Testbed.Harness.Cli.Sources;
-using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli.Commands;

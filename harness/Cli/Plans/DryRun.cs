@@ -160,7 +160,7 @@ internal static class DryRun
         catch (ClusterStartException e)
         {
             context.Out.WriteLine();
-            context.Out.WriteLine("VOID  the cluster did not start: " + e.Message);
+            context.Out.WriteLine("VOID  The cluster did not start: " + e.Message);
             return ExitCodes.Void;
         }
     }

@@ -6,6 +6,7 @@ using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Injectors;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;
@@ -32,6 +33,10 @@ internal sealed class FailoverSeries(
     private long? _roundBeganNanos;
     private int _round;
     private string? _failure;
+    private string? _remedy;
+
+    /// <summary>The id of the last fault, if the series stopped only because that fault could not be healed.</summary>
+    private int? _unhealed;
 
     /// <summary>The last round, if its fault had no effect or its trigger failed.</summary>
     private Failover? _uncounted;
@@ -78,18 +83,18 @@ internal sealed class FailoverSeries(
     }
 
     /// <summary>
-    /// Returns the cause for the verdict if a step failed or the run ended first, or else null. Call this last, since a
-    /// node may still take over after the series has stopped.
+    /// Returns the causes for the verdict if a step failed or the run ended first. Call this last, since a node may
+    /// still take over after the series has stopped.
     /// </summary>
-    public Cause? Shortfall()
+    public IEnumerable<Cause> Shortfall()
     {
         var completed = new FailoverMetrics(0, Attempts).Completed;
         if (completed.Count == faults.Failovers || IsAppGivenUp)
         {
-            string?[] reasons =
-                [completed.Select(WhyNoFailover).FirstOrDefault(why => why is not null), witness.Doubt, _failure];
-            var gaps = string.Join("; ", reasons.OfType<string>());
-            return gaps.Length == 0 ? null : new Cause(CauseKind.PartlyJudged, gaps);
+            string?[] reasons = [completed.Select(WhyNoFailover).FirstOrDefault(why => why is not null), witness.Doubt];
+            var gaps = reasons.OfType<string>().Select(reason => new Cause(CauseKind.PartlyJudged, reason));
+            return _failure is null ? gaps
+                : gaps.Append(new Cause(CauseKind.PartlyJudged, _failure) { Fault = _unhealed });
         }
 
         var count = completed.Count == 0 ? "no failover"
@@ -100,7 +105,8 @@ internal sealed class FailoverSeries(
         var late = (last ?? _uncounted) is { Successor: null } ? witness.SeenSuccessor : null;
         count += last is { Unasked: null } && late is null ? " took place" : " counted";
         var remark = _uncounted is null || late is null ? "" : $"; {witness.Shown(late)} took over later";
-        return new Cause(CauseKind.NoFailover, $"{count}: {_failure ?? "the run ended too soon"}{remark}");
+        var detail = $"{count}: {_failure ?? "the run ended too soon"}{remark}";
+        return [new Cause(CauseKind.NoFailover, detail) { Remedy = _remedy }];
     }
 
     private async Task<string?> RunRoundAsync(PlannedFault fault, CancellationToken cancel)
@@ -148,6 +154,7 @@ internal sealed class FailoverSeries(
             var news = trouble.Update();
             if (trouble.IsHopeless)
             {
+                _remedy = PoolText.Remedy;
                 return trouble.Description;
             }
 
@@ -204,7 +211,9 @@ internal sealed class FailoverSeries(
 
         if (record.State != FaultState.Healed)
         {
-            return _failure ?? $"the old primary {OldPrimary} did not come back: {record.HealEvidence}";
+            // The fault's own cause gives the evidence.
+            _unhealed = _failure is null ? _round : null;
+            return _failure ?? $"the old primary {OldPrimary} did not come back";
         }
 
         if (_failure is not null)

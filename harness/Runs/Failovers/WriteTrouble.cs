@@ -14,7 +14,7 @@ internal sealed class WriteTrouble(RunRecorder recorder, bool isRelayed)
     private long _withoutConnection = recorder.WritesWithoutConnection;
     private int _starvedPeriods;
 
-    /// <summary>A clause on the failures in the last period, with a remedy if there is one.</summary>
+    /// <summary>A clause on the failures in the last period.</summary>
     public string? Description { get; private set; }
 
     /// <summary>True if the client's own pool is too small for the load, which no waiting will change.</summary>
@@ -36,7 +36,7 @@ internal sealed class WriteTrouble(RunRecorder recorder, bool isRelayed)
         if (isStarved)
         {
             Description = $"{Units.Percent((double)starved / ended)} of the writes found no free connection in the harness's "
-                + "own pool; lower --rate, or allow more connections with --client-setting pool_size=N";
+                + "own pool";
         }
         else
         {

@@ -180,7 +180,8 @@ internal sealed class AppWatch : IAsyncDisposable
             };
         }
 
-        var app = AppJudge.Of(request, all[first..], _prober.Rate, end, faults, database, _run.HasFaults, [.. stalls]) with
+        var app = AppJudge.Of(request, all[first..], _prober.Rate, end, faults, database, _run.HasFaults, [.. stalls]);
+        app = app with
         {
             OnlyReads = _plan.Script.OnlyReads, Losses = _readBack?.Losses(all, neverStored.Count),
             KnowsOnlyStatus = _success.KnowsOnlyStatus && _readBack is null,

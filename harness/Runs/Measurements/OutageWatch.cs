@@ -129,7 +129,7 @@ internal sealed class OutageWatch(LoadSettings load, bool isWatched, RunRecordin
         foreach (var outage in _feed.Ended(knownUntil))
         {
             var label = OutageText.Noun(outage) + (_feed.IsCorrection(outage) ? ", longer than first shown: " : ": ");
-            view.Note(label + OutageText.Sentence(Describe(outage), origin, []));
+            view.Note(label + OutageText.Sentence(Describe(outage), origin, [], isBrief: true));
             _feed.MarkAnnounced(outage);
         }
     }

@@ -49,6 +49,9 @@ internal sealed class PhaseTracker(
     /// </summary>
     public Func<long?> AllCaughtUpNanos { get; init; } = () => 0;
 
+    /// <summary>Returns the name by which the user knows a node, or null if it has only its id.</summary>
+    public Func<int, string?> NameOf { get; init; } = _ => null;
+
     /// <summary>The current phase, or null outside the measurement period.</summary>
     public string? Phase { get; private set; }
 
@@ -313,10 +316,10 @@ internal sealed class PhaseTracker(
         view.Phase(phase);
     }
 
-    private static string? Describe(FaultRecord r)
+    private string? Describe(FaultRecord r)
     {
         var node = r.Node is { } n
-            ? string.Create(CultureInfo.InvariantCulture, $"n{n}") : r.Fault.Target.Word;
+            ? NameOf(n) ?? string.Create(CultureInfo.InvariantCulture, $"n{n}") : r.Fault.Target.Word;
         var kind = r.Fault.Kind;
         return r.State switch
         {

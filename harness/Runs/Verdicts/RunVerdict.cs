@@ -22,6 +22,8 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
     /// </summary>
     public const double MinAttemptedShare = 0.99;
 
+    private const string LowerRate = "lower --rate";
+
     /// <inheritdoc cref="Summary.CheckReason"/>
     public string? CheckReason { get; private init; }
 
@@ -187,15 +189,17 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         if (isLate && metrics.LongestPauseNs >= Math.Max(RunMetrics.NotablePauseNanos, metrics.ScheduleLagP99Ns ?? 0))
         {
             yield return new Cause(CauseKind.LoadLate,
-                $"the generator fell behind because the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}; "
-                + "repeat the run, or raise --max-lag");
+                $"the generator fell behind because the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}")
+            {
+                Remedy = "repeat the run, or raise --max-lag",
+            };
         }
         else if (isLate)
         {
             var why = found.Cpus?.WhyLate(title) ?? "the generator fell behind";
             yield return new Cause(CauseKind.LoadLate,
                 Invariant($"{why}: schedule lag p99 {metrics.ScheduleLagP99Ns / 1e6:F1} ms, ")
-                + Invariant($"allowed {load.MaxLagNanos / 1e6:F0} ms; lower --rate"));
+                + Invariant($"allowed {load.MaxLagNanos / 1e6:F0} ms")) { Remedy = LowerRate };
         }
 
         // Stages, and retries after a fault, are meant to cause an overload. It is then a result, and not a mistake.
@@ -212,14 +216,14 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             var blame = isLate ? "" : $"{title} did not keep up: ";
             yield return new Cause(CauseKind.LoadShed,
                 Invariant($"{blame}so many operations were waiting for a response that only {share:P1} of ")
-                + "those offered were sent; lower --rate");
+                + "those offered were sent") { Remedy = LowerRate };
         }
 
         // A pool to nodes on this machine is full only if they are overloaded, which the failures then show.
         if (store.IsAttached && metrics.PoolWait is { } wait
             && wait.GaveUp > (1 - MinAttemptedShare) * wait.Operations)
         {
-            yield return new Cause(CauseKind.ClientLimited, PoolText.Unsent(wait));
+            yield return new Cause(CauseKind.ClientLimited, PoolText.Unsent(wait)) { Remedy = PoolText.Remedy };
         }
     }
 
@@ -235,9 +239,11 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         var cause = new Cause(CauseKind.AllowedOutage, "during the measurement phase, " + why);
         if (!faults.AllowOutage && !(load.Shape.HasStages && IsOverloaded(found, metrics)))
         {
-            var advice = metrics.Offered == 0
-                ? "; raise --rate or --duration" : ", and no outage was allowed; " + FutilityWatch.OverloadAdvice;
-            cause = new Cause(CauseKind.NeverSucceeded, cause.Detail + advice);
+            cause = new Cause(CauseKind.NeverSucceeded, cause.Detail)
+            {
+                Remedy = metrics.Offered == 0 ? "raise --rate or --duration"
+                    : FutilityWatch.OverloadAdvice + "; if you expected this, add --allow-outage",
+            };
         }
 
         return SuccessRule.NeverSucceeded(metrics.Operations)
@@ -282,8 +288,9 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         if (found.StuckEntrance is { } stuck)
         {
-            return [new Cause(CauseKind.KeysUnanswered, $"{stuck}, so {Units.Count(unanswered, "key")} could not be read; "
-                + "to test the cluster itself, give the address of each node in --nodes")];
+            const string Remedy = "to test the cluster itself, give the address of each node in --nodes";
+            var detail = $"{stuck}, so {Units.Count(unanswered, "key")} could not be read";
+            return [new Cause(CauseKind.KeysUnanswered, detail) { Remedy = Remedy }];
         }
 
         string[] clauses =

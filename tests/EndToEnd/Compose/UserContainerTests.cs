@@ -24,7 +24,7 @@ public sealed class UserContainerTests
             "--node-access", "published", "--duration", "6s", "--fault", "kill:leader@2s for 2s");
         Assert.True(await whole.WaitAsync() == 0, whole.Out + whole.Error);
         var summary = results.Run.ReadSummary()!;
-        Assert.Contains(summary.Notes, note => note.Contains($"n1 is {primary} (primary); left", StringComparison.Ordinal));
+        Assert.Contains(summary.Notes, note => note.Contains($"{primary} (primary); left", StringComparison.Ordinal));
         Assert.Equal([0, 1], summary.Nodes.Select(node => node.Restarts));
         Assert.All(summary.Nodes, node => Assert.True(node is { CpuSeconds: > 0, MaxRssBytes: > 0 }, $"{node}"));
         Assert.Empty(await DockerEngine.LeftOfAsync(results.Run.RunId));

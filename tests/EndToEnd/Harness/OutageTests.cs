@@ -23,7 +23,7 @@ public sealed class OutageTests
         await harness.WaitForAsync("phase: steady");
 
         await Testbed.Harness.Machine.ProgramRun.RunAsync(["redis-cli", "-p", port, "client", "pause", "3000"], ".", null, cancel);
-        await harness.WaitForAsync("outage: ");
+        await harness.WaitForAsync("downtime: ");
         await harness.SignalAsync("INT");
 
         Assert.True(await harness.WaitAsync() == 0, harness.Out + harness.Error);

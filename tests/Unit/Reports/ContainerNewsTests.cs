@@ -60,7 +60,7 @@ public sealed class ContainerNewsTests
             Summary = run.Summary with { Outages = [new(Second, 2 * Second, Second, Second) { FaultIds = [cause] }] },
         });
 
-        Assert.Equal(isSaid, RunHeadline.Of(findings).Answer.Contains("that address's outage", StringComparison.Ordinal));
+        Assert.Equal(isSaid, RunHeadline.Of(findings).Whole.Contains("that address's downtime", StringComparison.Ordinal));
     }
 
     [Fact]

@@ -262,6 +262,8 @@ internal sealed class FakeRun
             VerdictReason = Verdict == VerdictKind.Valid
                 ? "all 60,012 operations on 9,931 keys are linearizable and no acknowledged write was lost"
                 : "key user42: a read returned a value that was overwritten 1.2 s before it started",
+            CheckReason = Verdict == VerdictKind.Valid
+                ? "all 60,012 operations on 9,931 keys are linearizable and no acknowledged write was lost" : null,
             ExitCode = Verdict == VerdictKind.Valid ? 0 : 2,
             MeasuredNs = Seconds * Second,
             Phases = [new PhaseSpan("load", 0, Origin - (5 * Second)),

@@ -30,7 +30,7 @@ public sealed class FaultNewsTests
     [MemberData(nameof(Kinds))]
     public void Every_kind_of_fault_gets_a_sentence(string kind) => Assert.Matches(
         @"^1 of 5 nodes (was (?!with )|had )[a-z ]+\. No operation failed, and the longest wait at the (kill|fault) was [\d.]+ ms\.$",
-        HeadlineOf($"{kind} n1 10 20").Whole);
+        HeadlineOf($"{kind} n1 10 20").Answer);
 
     /// <summary>The warm-up takes a second, so the fault lasts from 3 to 5 s on the store's clock.</summary>
     [Theory]

@@ -18,7 +18,8 @@ public sealed class RoleNewsTests
     {
         var run = Run(summary => summary with
         {
-            Verdict = verdict, VerdictReason = "its reason", SplitBrains = [Split with { BothAcceptedWrites = true }],
+            Verdict = verdict, VerdictReason = "the reason", CheckReason = null,
+            SplitBrains = [Split with { BothAcceptedWrites = true }],
             FinalState = new(Leadership.TooManyPrimaries, ["n0", "n1"], ["n2"], []),
         });
 
@@ -26,8 +27,8 @@ public sealed class RoleNewsTests
 
         Assert.StartsWith(
             "The run leaves two primaries: db0 and db1. The run leaves the container db2 down. "
-            + "Split brain: db0 and db1 were both primary for at least 3.00 s,", headline.Whole, StringComparison.Ordinal);
-        Assert.Contains("its reason", headline.Whole, StringComparison.Ordinal);
+            + "Split brain: db0 and db1 were both primary for at least 3.00 s.", headline.Whole, StringComparison.Ordinal);
+        Assert.Contains("The reason", headline.Whole, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -37,19 +38,19 @@ public sealed class RoleNewsTests
         var run = Run(summary => summary with { SplitBrains = [Split, proven, proven] });
 
         Assert.Equal(
-            "Split brain, 2 times: at worst, db1 and db2 were both primary for 1.00 s, and both accepted writes",
-            Assert.Single(RoleNews.Of(new Findings(run))).Text);
+            ["Split brain, 2 times: two nodes were primary for up to 1.00 s", "Both primaries accepted writes"],
+            RoleNews.Of(new Findings(run)).Select(news => news.Text));
     }
 
     [Theory]
-    [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s, and for 1.00 s db0 acknowledged writes that it later dropped")]
+    [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s. For 1.00 s, db0 acknowledged writes that it later dropped")]
     [InlineData(null, "db0 and db1 were both primary for 3.00 s, which harmed none of the run's writes")]
     public void Two_primaries_are_an_alarm_only_if_they_did_harm(long? droppedNanos, string sentence)
     {
         var split = Split with { Deposed = "n0", AcknowledgedNs = droppedNanos, ExposedNs = 4 * Second };
         var findings = new Findings(Run(summary => summary with { SplitBrains = [split] }));
 
-        Assert.Equal(sentence, Assert.Single(RoleNews.Of(findings)).Text);
+        Assert.Equal(sentence, string.Join(". ", RoleNews.Of(findings).Select(news => news.Text)));
         Assert.Equal(droppedNanos is not null, RoleNews.IsAlarming(findings.Run.Summary));
     }
 

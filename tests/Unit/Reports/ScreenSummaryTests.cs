@@ -14,7 +14,7 @@ public sealed class ScreenSummaryTests
     {
         var text = SummaryForms.ForScreen(new FakeRun().Build(), 100);
 
-        Assert.InRange(text.Count(c => c == '\n'), 10, 27);
+        Assert.InRange(text.Count(c => c == '\n'), 10, ScreenSummary.MaxLines);
         return Verify(text);
     }
 
@@ -47,7 +47,7 @@ public sealed class ScreenSummaryTests
         Assert.True(text.Count(c => c == '\n') <= 30, text);
         Assert.Contains("index.html", text, StringComparison.Ordinal);
         Assert.Contains("--clean-up deleted", text, StringComparison.Ordinal);
-        Assert.Equal(kills > 0, Regex.IsMatch(text, @"\nphase +steady +fault +degraded +recovery +recovered\ngoodput "));
+        Assert.Equal(kills > 0, Regex.IsMatch(text, @" before +during, at worst +after\ngoodput "));
     }
 
     [Fact]
@@ -66,7 +66,8 @@ public sealed class ScreenSummaryTests
         {
             Summary = run.Summary with
             {
-                Complete = false, VerdictReason = "its_reason", Notes = [.. Enumerable.Repeat("a note", 20)],
+                Complete = false, VerdictReason = "its_reason", CheckReason = verdict.Counts() ? "its_reason" : null,
+                Notes = [.. Enumerable.Repeat("a note", 20)],
             },
         };
 

@@ -24,7 +24,7 @@ public sealed class StopNewsTests
         Assert.Equal(sentences.Length, findings.Stops.Count);
         Assert.All(sentences, sentence => Assert.Contains(sentence, text, StringComparison.Ordinal));
         Assert.All(sentences, sentence => Assert.Contains(sentence, screen, StringComparison.Ordinal));
-        Assert.Equal(sentences.Length > 0, RunHeadline.Of(findings).Answer.Contains("1 node went down", StringComparison.Ordinal));
+        Assert.Equal(sentences.Length > 0, RunHeadline.Of(findings).Whole.Contains("1 node went down", StringComparison.Ordinal));
 
         // The count of restarts comes between the state and the CPU time.
         Assert.Matches(sentences.Length > 0 ? @"\nn1 +up +4\.5 s" : @"\nn1 +up +0 +4\.5 s", text);

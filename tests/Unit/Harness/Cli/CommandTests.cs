@@ -60,7 +60,7 @@ public sealed class CommandTests
             Assert.True(brief.Out.Count('\n') <= 24, brief.Out);
 
             using var full = new CliRun();
-            Assert.Equal(0, await full.Run([.. words, "--help"]));
+            Assert.Equal(0, await full.Run([.. words, command.Name == "run" ? "--help-all" : "--help"]));
             if (command is CliCommand { OptionsAsOf: null })
             {
                 Assert.All(command.Options.Where(o => !o.Hidden),
@@ -69,14 +69,24 @@ public sealed class CommandTests
         }
     }
 
-    [Theory]
-    [InlineData("--help")]
-    [InlineData("run --help")]
-    public async Task The_examples_show_a_failover_a_ramp_and_sites(string args)
+    [Fact]
+    public async Task The_examples_show_a_failover_a_ramp_and_sites()
     {
         using var cli = new CliRun();
-        Assert.Equal(0, await cli.Run(args.Split(' ')));
-        Assert.All(["--failovers", @"--rate \d+\.\.", "--sites"], task => Assert.Matches("harness run .*" + task, cli.Out));
+        Assert.Equal(0, await cli.Run("--help"));
+        Assert.All(["failover ", @"run .*--rate \d+\.\.", "run .*--sites"], task => Assert.Matches("harness " + task, cli.Out));
+    }
+
+    [Fact]
+    public async Task The_help_of_run_shows_about_35_options_and_counts_the_rest()
+    {
+        using var cli = new CliRun();
+        Assert.Equal(0, await cli.Run("run", "--help"));
+
+        var options = CommandTree.Create(cli.Context()).Subcommands.Single(each => each.Name == "run").Options;
+        var shown = options.Count(each => cli.Out.Contains("\n  " + HelpText.Names(each), StringComparison.Ordinal));
+        Assert.InRange(shown, 30, 40);
+        Assert.Contains($"--help-all for {options.Count(each => !each.Hidden) - shown} more", cli.Out, StringComparison.Ordinal);
     }
 
     [Fact]

@@ -134,7 +134,8 @@ public sealed class ExternalStoreTests : IDisposable
     {
         var lines = new List<string>();
         foreach (var subcommand in AllCommands().Where(each =>
-            !Commands.ContainsKey(each.Name) && each.Name is not ("doctor" or "gate" or "hunt" or "init" or "load" or "up")))
+            !Commands.ContainsKey(each.Name) && each.Name is not
+            ("doctor" or "failover" or "gate" or "hunt" or "init" or "load" or "up")))
         {
             if (subcommand.Options.FirstOrDefault(option => option.Aliases.Contains("--system")) is { } store)
             {

@@ -44,7 +44,7 @@ public sealed class StaleOutputTests : IDisposable
             where option.HelpName is "FILE" or "PATH" && option.Description?.StartsWith("Writes", StringComparison.Ordinal) == true
             select $"{command.Name} {option.Name}";
 
-        Assert.Equal(["image --file", "report --junit", "rerun --junit", "run --junit"], writing.Order());
+        Assert.Equal(["failover --junit", "image --file", "report --junit", "rerun --junit", "run --junit"], writing.Order());
     }
 
     [Theory]

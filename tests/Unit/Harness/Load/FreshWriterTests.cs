@@ -96,7 +96,8 @@ public sealed class FreshWriterTests
     [InlineData("pooler:1", 1, "a:1", "")]
     public void New_connections_go_only_to_addresses_that_may_lead_to_several_servers(
         string addresses, int? members, string? containers, string expected) =>
-        Assert.Equal(expected, string.Join(' ', SideWritePlan.Indirect(addresses.Split(), members, containers?.Split())));
+        Assert.Equal(
+            expected, string.Join(' ', SideWritePlan.Indirect(addresses.Split(), members, containers?.Split())));
 
     [Theory]
     [InlineData(1)]

@@ -49,7 +49,8 @@ public sealed class KeptWriterTests
         var writer = Run(manner, 12 * Second);
 
         Assert.Empty(writer.Log.Outages([]));
-        Assert.Contains(writer.Log.Writes, each => each is { Fate: KeptFate.Acknowledged, Write.SentNanos: > 13 * Second });
+        Assert.Contains(
+            writer.Log.Writes, each => each is { Fate: KeptFate.Acknowledged, Write.SentNanos: > 13 * Second });
     }
 
     [Fact]

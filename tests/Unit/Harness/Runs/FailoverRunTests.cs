@@ -91,12 +91,12 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.True(lost >= 12 && run.Summary.Check.IsLossExact);
         Assert.Equal([0, lost, 0], run.Summary.Failovers!.Attempts.Select(each => each.LostWrites));
-        Assert.Contains($"at worst. {lost:N0} acknowledged writes were lost, all in the second.", run.Text, StringComparison.Ordinal);
+        Assert.StartsWith($"FOUND  {lost:N0} acknowledged writes were lost, all in failover 2.", run.Text, StringComparison.Ordinal);
 
         // A split brain is the cause of the losses, so they follow it directly.
         var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };
         Assert.Contains(
-            $"for 1.00 s, and both accepted writes. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
+            $"for 1.00 s. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
             RunHeadline.Of(new Findings(run.Run with { Summary = split })).Whole, StringComparison.Ordinal);
     }
 
@@ -130,7 +130,9 @@ public sealed class FailoverRunTests : IDisposable
         if (remedy is not null)
         {
             Assert.InRange(run.Summary.MeasuredNs / Second, 5, 12);
-            Assert.Contains(remedy, run.Text.Split('\n')[0], StringComparison.Ordinal);
+            var headline = RunHeadline.Of(new Findings(run.Run));
+            Assert.Contains("found no free connection", headline.Answer, StringComparison.Ordinal);
+            Assert.Contains(remedy, Assert.Single(headline.Next), StringComparison.Ordinal);
         }
     }
 
@@ -168,7 +170,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var run = Run(fault, limit);
 
-        var line = run.Text.Split('\n')[0];
+        var line = RunHeadline.Of(new Findings(run.Run)).Whole;
         Assert.Equal(["n2"], Assert.Single(run.Summary.Failovers!.Attempts).Unasked!);
         Assert.Contains("n2 could not be asked", line, StringComparison.Ordinal);
         Assert.DoesNotMatch("(?i)nobody took over|took place", line);
@@ -355,7 +357,7 @@ public sealed class FailoverRunTests : IDisposable
         Assert.InRange(down!.Value / 1e9, 3.8, 4.2);
         Assert.Equal(1, run.Summary.ExitCode);
         Assert.Contains("writes were down for " + Units.Nanos(down), run.Text, StringComparison.Ordinal);
-        Assert.Matches($@"\n1 +n0 +n1 +(about )?{Units.Nanos(down)} +[12]\.\d\d s ", SummaryForms.ForScreen(run.Run, 100));
+        Assert.Matches($@"\n1 +n0 +n1 +(about )?{Units.Nanos(down)} ", SummaryForms.ForScreen(run.Run, 100));
     }
 
     [Fact]
@@ -436,11 +438,11 @@ public sealed class FailoverRunTests : IDisposable
     [InlineData("kill:leader@2s for 4s", "0s", "Node n1 took over from n0.")]
     [InlineData("kill:leader@2s for 1s", "0s", "Nobody took over from the primary n0, which was restarted after 1.00 s")]
     [InlineData("kill:leader@2s for 1s", "9s", "Node n1 took over from n0.")]
-    public void Any_kill_of_a_primary_says_in_the_first_line_who_took_over(string fault, string wait, string sentence)
+    public void Any_kill_of_a_primary_says_in_the_headline_who_took_over(string fault, string wait, string sentence)
     {
         var run = Run("--duration=8s", "--fault=" + fault, "--failover-wait=" + wait);
 
-        Assert.Contains(sentence, run.Text.Split('\n')[0], StringComparison.Ordinal);
+        Assert.Contains(sentence, RunHeadline.Of(new Findings(run.Run)).Whole, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -77,7 +77,7 @@ public sealed class RecoveryRunTests
 
         Assert.InRange(Assert.Single(run.Summary.Faults).ReadStallNs ?? 0, Second / 4, Second / 2);
         Assert.Equal(isMeasured ? 1 : 0, run.Summary.Recoveries!.Count);
-        Assert.Equal(isMeasured, run.Text.Contains("longest time without a response", StringComparison.Ordinal));
+        Assert.Equal(isMeasured, run.Text.Contains("longest wait at a fault", StringComparison.Ordinal));
     }
 
     [Fact]

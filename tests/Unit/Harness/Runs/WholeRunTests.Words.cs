@@ -36,7 +36,8 @@ public sealed partial class WholeRunTests
         {
             var told = Tell([incident], poolSize);
 
-            Assert.StartsWith("VALID  All ", told.Text, StringComparison.Ordinal);
+            Assert.StartsWith("VALID  ", told.Text, StringComparison.Ordinal);
+            Assert.Contains("are linearizable", told.Answer, StringComparison.Ordinal);
             Assert.DoesNotMatch(@"\b[Dd]own\b|unavailable|lost\.", told.Text);
             if (incident.Latency is null)
             {
@@ -56,7 +57,7 @@ public sealed partial class WholeRunTests
             Assert.Equal(failure.Length, seconds, Resolution);
             Assert.Equal(seconds, SecondsAfter("were down for", told.Text));
             Assert.Equal(seconds, SecondsAfter("longest downtime", told.Page));
-            Assert.Equal(seconds, SecondsAfter("1 outage of", told.Page));
+            Assert.Equal(seconds, SecondsAfter("; downtime", told.Page));
             Assert.Equal(hasStall, told.Answer.Contains("also waited", StringComparison.Ordinal));
             Assert.Matches(AnyDenial, told.Answer);
 

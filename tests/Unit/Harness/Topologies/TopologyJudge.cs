@@ -1,4 +1,6 @@
+using System.Text.RegularExpressions;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Topologies;
@@ -28,7 +30,7 @@ internal sealed class TopologyJudge(Attempt attempt)
 
     private bool WarnsOfBypass => attempt.Text.Contains(" of web names ", StringComparison.Ordinal);
 
-    private string FirstLine => attempt.Run!.Text.Split('\n')[0];
+    private RunHeadline Headline => field ??= RunHeadline.Of(new Findings(attempt.Run!.Run));
 
     /// <summary>The other server that acknowledged writes of the victim's shard during the fault, or null.</summary>
     private ModelServer? Substitute => Cluster.Acknowledged.FindLast(write =>
@@ -54,6 +56,7 @@ internal sealed class TopologyJudge(Attempt attempt)
         JudgeFault();
         JudgeData();
         JudgeVerdict();
+        JudgeWording();
         if (_summary.Failovers?.Attempts is [var failover] && Hit is { } hit)
         {
             JudgeFailover(failover, hit);
@@ -142,8 +145,8 @@ internal sealed class TopologyJudge(Attempt attempt)
     {
         if (MissesSuccessor)
         {
-            Expect(FirstLine.Contains("did not follow the successor", StringComparison.Ordinal), "the first line does not say that the address stayed behind");
-            Expect(!FirstLine.Contains("no primary", StringComparison.Ordinal), "the first line blames the cluster for its address");
+            Expect(Headline.Whole.Contains("did not follow the successor", StringComparison.Ordinal), "the headline does not say that the address stayed behind");
+            Expect(!Headline.Whole.Contains("no primary", StringComparison.Ordinal), "the headline blames the cluster for its address");
             return;
         }
 
@@ -152,6 +155,23 @@ internal sealed class TopologyJudge(Attempt attempt)
         var allowed = lacksFailover ? [CauseKind.NoFailover] : Array.Empty<CauseKind>();
         var deciding = VerdictTable.Deciding(_summary.Causes).Select(cause => cause.Kind).Except(allowed).ToList();
         Expect(_summary.Verdict is not (VerdictKind.Void or VerdictKind.Unknown) || deciding.Count == 0, $"a sound run has no verdict: {deciding.FirstOrDefault()}");
+    }
+
+    private void JudgeWording()
+    {
+        var first = attempt.Run!.Text.Split('\n')[0];
+        Expect(first.Contains(Headline.Answer, StringComparison.Ordinal), "the first line is not the answer");
+        Expect(first.Split(' ', StringSplitOptions.RemoveEmptyEntries).Length <= 25, "the first line has over 25 words");
+
+        var words = Regex.Matches(string.Join(' ', Headline.Next.Prepend(Headline.Whole)), @"[\w:-]+")
+            .Select(word => word.Value.ToUpperInvariant()).ToList();
+        var phrases = words.SkipLast(4).Select((_, i) => string.Join(' ', words[i..(i + 5)]));
+        var repeated = phrases.CountBy(phrase => phrase).FirstOrDefault(each => each.Value > 1).Key;
+        Expect(repeated is null, $"the headline repeats '{repeated}'");
+
+        var screen = SummaryForms.ForScreen(attempt.Run.Run, 200);
+        var term = Regex.Match(screen, @"(?i)(?<![\w./-])(n\d|stall\w*|outages?|unavailable|longest piece|127\.0\.0\.1)\b.{0,30}");
+        Expect(!term.Success, $"the screen says '{term.Value}'");
     }
 
     private void JudgeFailover(Failover failover, Hit hit)

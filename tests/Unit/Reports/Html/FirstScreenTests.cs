@@ -13,7 +13,7 @@ public sealed class FirstScreenTests
     private static readonly Lazy<Dictionary<string, (RunData Run, JsonNode Screen)>> Visits = new(Visit);
 
     [Theory]
-    [InlineData("roles", @"^2 failovers: writes were down for \d.* lost", "writes down", " lost")]
+    [InlineData("roles", @"^At least 1 acknowledged write was lost, in failover", "downtime", " lost")]
     [InlineData("ramp", @"^The store kept up with (9\d|10\d)/s", "capacity", "capacity ")]
     [InlineData("recovery", @"recovered within \d", "recovery", "recovered within ")]
     [InlineData("sites", @"^The median latency was .* 2\.10 kB per operation", "between sites", "2.10 kB")]
@@ -31,6 +31,7 @@ public sealed class FirstScreenTests
             SummaryForms.Render(run, width: 1000), StringComparison.Ordinal);
         Assert.Contains(tile, Texts("tiles"));
         Assert.Equal(chart == "timeline", Texts("tiles").Contains("goodput"));
+        Assert.InRange((int)screen["largestLines"]!, 1, 2);
         Assert.Equal(2, (int)screen["smallLines"]!);
         Assert.Equal((chart, true), ((string)screen["chart"]!, (bool)screen["isPlotSeen"]!));
         Assert.Contains(Texts("chartTexts"), text => text.Contains(mark, StringComparison.Ordinal));

@@ -11,12 +11,14 @@ function look() {
   const texts = [...document.querySelectorAll('main *')]
     .filter(element => element.children.length === 0 && element.textContent && isSeen(element));
   const largest = Math.max(...texts.map(size));
+  const lines = text => Math.round(text.offsetHeight / parseFloat(getComputedStyle(text).lineHeight));
   const chart = document.querySelector('figure');
   return {
     largest: texts.filter(element => size(element) === largest).map(element => element.textContent).join('|'),
+    largestLines: lines(texts.find(element => size(element) === largest)),
     tiles: [...document.querySelectorAll('.card span')].filter(isSeen).map(element => element.textContent),
     smallLines: Math.max(...[...document.querySelectorAll('.card')].map(card => [...card.querySelectorAll('span, i')]
-      .reduce((sum, text) => sum + Math.round(text.offsetHeight / parseFloat(getComputedStyle(text).lineHeight)), 0))),
+      .reduce((sum, text) => sum + lines(text), 0))),
     chart: chart.id,
     isPlotSeen: isSeen(chart.querySelector('.plot')),
     labels: [...document.querySelectorAll('svg text, .key')].map(element => element.textContent),

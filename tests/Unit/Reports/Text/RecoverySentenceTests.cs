@@ -85,13 +85,13 @@ public sealed class RecoverySentenceTests
     }
 
     [Fact]
-    public void The_longest_time_without_a_response_is_at_least_the_stall_at_a_fault()
+    public void The_longest_wait_is_at_least_the_stall_at_a_fault()
     {
         var run = new FakeRun().Build();
         var faults = run.Summary.Faults.Select(fault => fault with { ReadStallNs = 3_000_000_000 });
 
         var text = SummaryForms.Render(run with { Summary = run.Summary with { Faults = [.. faults] } });
 
-        Assert.Contains("without a response at a fault: reads 3.00 s", text, StringComparison.Ordinal);
+        Assert.Contains("longest wait at a fault: reads 3.00 s", text, StringComparison.Ordinal);
     }
 }

@@ -158,8 +158,9 @@ public sealed class OutageSimulationTests
         (isClosed, rate, latency, isReadMostly, keys, seed) =>
             new SimulatedLoad(isClosed, rate, latency, isReadMostly ? 0.95 : 0.5, (int)keys, seed));
 
-    private static Gen<ModelIncident[]> InSlots(Gen<ModelIncident> incident, double slot = Slot) => Gen.Select(incident, incident,
-        (first, second) => (ModelIncident[])[first, second with { From = second.From + slot, Until = second.Until + slot }]);
+    private static Gen<ModelIncident[]> InSlots(Gen<ModelIncident> incident, double slot = Slot) =>
+        Gen.Select(incident, incident, (first, second) =>
+            (ModelIncident[])[first, second with { From = second.From + slot, Until = second.Until + slot }]);
 
     private sealed class Run
     {

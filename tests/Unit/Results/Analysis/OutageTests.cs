@@ -95,7 +95,7 @@ public sealed class OutageTests
         Send(at => at is >= 2000 and < 9000 ? Refused : Prompt);
         Send(at => at is (>= 3000 and < 3200) or (>= 7000 and < 7150) ? Refused : Prompt, OperationType.Read);
 
-        Assert.Contains("writes unavailable for 7.00 s, and reads for 201 ms of that time",
+        Assert.Contains("writes were down for 7.00 s, and reads for 201 ms of that time",
             OutageText.Sentence(Assert.Single(Outages), 0, []), StringComparison.Ordinal);
     }
 
