@@ -35,13 +35,16 @@ internal sealed class Sentinels(
     private bool IsDone => login.IsSingleUse && _current is not null;
 
     /// <summary>
-    /// Returns the report with the highest epoch, since a partitioned Sentinel still reports the old primary. The
-    /// current one counts only while a Sentinel upholds it: the others undo a failover whose Sentinel has ended
-    /// before they heard of it.
+    /// Returns the report with the highest epoch, since a partitioned Sentinel still reports the old primary. Only a
+    /// majority can lower the epoch: they undo a failover whose Sentinel has ended before they heard of it.
     /// </summary>
-    /// <param name="upheld">The latest report of each Sentinel that still answers.</param>
-    public static Opinion? Choose(Opinion? current, IEnumerable<Opinion> upheld) =>
-        upheld.OrderByDescending(each => (each.Epoch, each == current)).FirstOrDefault() ?? current;
+    /// <param name="latest">The latest report of each Sentinel, or null for one that does not answer.</param>
+    public static Opinion? Choose(Opinion? current, IReadOnlyCollection<Opinion?> latest)
+    {
+        var best = latest.OfType<Opinion>().MaxBy(each => (each.Epoch, each == current));
+        var isOlder = best?.Epoch < current?.Epoch;
+        return best is null || (isOlder && 2 * latest.Count(each => each == best) <= latest.Count) ? current : best;
+    }
 
     /// <summary>Polls one Sentinel until stopped, and reconnects after each failure.</summary>
     public async Task WatchAsync(DnsEndPoint sentinel, CancellationToken stop)
@@ -87,7 +90,7 @@ internal sealed class Sentinels(
 
             _upheld[sentinel] = heard;
             var former = _current;
-            _current = Choose(former, _upheld.Values.OfType<Opinion>());
+            _current = Choose(former, _upheld.Values);
             if (_current is { Primary: var primary } && !primary.Equals(former?.Primary))
             {
                 named(primary);

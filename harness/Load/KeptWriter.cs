@@ -80,6 +80,7 @@ internal sealed class KeptWriter(
             }
 
             var write = await writing;
+            isAbandoned |= write.TookNanos >= s_timeout.TotalNanoseconds;
             fate = isAbandoned ? KeptFate.Abandoned : await FateAsync(write, client, load);
             _all.Add(write);
             _kept.Add(new KeptWrite(write, fate));

@@ -85,14 +85,18 @@ internal sealed class RunSession(
         };
     }
 
-    private static RunFindings WithKeptOutages(RunFindings found, RunMetrics metrics)
+    private RunFindings WithKeptOutages(RunFindings found, RunMetrics metrics)
     {
-        if (found.KeptLog?.Outages(metrics.Pauses) is not [_, ..] outages)
+        // A test of failovers undoes a pause or a partition as soon as the load is served again.
+        var healings = found.Faults.Where(record => run.Faults is { Failovers: > 0, Trigger: null }
+            && !record.Fault.Kind.EndsNode).Select(record => record.HealRequestedNanos).OfType<long>();
+        if (found.KeptLog is not { } log
+            || (log with { Healings = [.. healings] }).Outages(metrics.Pauses) is not [_, ..] outages)
         {
             return found;
         }
 
-        string[] notes = found.KeptLog.UsualRefusal is { } why ? [$"the kept connection's writes were refused: {why}"] : [];
+        string[] notes = log.UsualRefusal is { } why ? [$"the kept connection's writes were refused: {why}"] : [];
         return found with
         {
             KeptWrites = found.KeptWrites! with { Outages = outages }, Notes = [.. found.Notes, .. notes],

@@ -65,7 +65,7 @@ internal static class PhaseValues
 
         var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
         long hidden = nanos(down) == 0 ? 0 : run.Outages?.Sum(outage => outage.HiddenNs) ?? 0;
-        return LowerBound(value, nanos(down) + Math.Max(hidden, run.LongestBlindNs ?? 0), Hidden);
+        return LowerBound(value, nanos(down) + Math.Max(hidden, run.BlindNs ?? 0), Hidden);
     }
 
     public static MetricValue WorstOutage(Summary run)
@@ -88,6 +88,11 @@ internal static class PhaseValues
         if (outages.Any(outage => !outage.HasEnded) || beside.Exists(outage => !outage.HasEnded))
         {
             return LowerBound(value, double.PositiveInfinity, "an outage lasted until the end of the run");
+        }
+
+        if (beside.Exists(outage => outage.WasCutShort))
+        {
+            return LowerBound(value, double.PositiveInfinity, "a kept connection stayed down for as long as the run let it");
         }
 
         IEnumerable<long> possible =

@@ -82,13 +82,13 @@ internal static class RoleNews
             : "Both primaries accepted writes");
     }
 
-    /// <summary>Reports two primaries that did no harm to the run's own writes.</summary>
+    /// <summary>Reports two primaries of which no harm is known. The old one may have refused all writes.</summary>
     private static IEnumerable<News> Rivals(RunData run)
     {
         if (!run.Summary.HasSplitBrain && run.Summary.SplitBrains?.MaxBy(split => split.LengthNs) is { } longest)
         {
-            yield return new News(NewsRank.Aftermath, $"{FailoverNews.Names(longest.Nodes, run)} were both primary for "
-                + $"{Units.Nanos(longest.LengthNs)}, which harmed none of the run's writes");
+            yield return new News(NewsRank.Aftermath, $"{FailoverNews.Names(longest.Nodes, run)} both claimed to be the "
+                + $"primary for {Units.Nanos(longest.LengthNs)}");
         }
     }
 }

@@ -13,7 +13,7 @@ public enum KeptFate
     /// <summary>The connection ended, or the server said that it is a replica. A driver then connects again.</summary>
     Released,
 
-    /// <summary>The write was still waiting when the run ended.</summary>
+    /// <summary>The write was still waiting when the run ended, or the writer gave up.</summary>
     Abandoned,
 }
 
@@ -23,6 +23,9 @@ public sealed record KeptWrite(SideWrite Write, KeptFate Fate);
 /// <param name="Keys">The keys of all of the writer's writes.</param>
 public sealed record KeptLog(IReadOnlyList<KeptWrite> Writes, IReadOnlySet<long> Keys)
 {
+    /// <summary>The times at which the run undid a fault that in real life might have lasted.</summary>
+    public IReadOnlyList<long> Healings { get; init; } = [];
+
     /// <summary>The server's most frequent reason for refusing a write, or null if it refused none.</summary>
     public string? UsualRefusal =>
         Refusals.CountBy(write => write.Error!).OrderByDescending(each => each.Value).FirstOrDefault().Key;
@@ -50,6 +53,8 @@ public sealed record KeptLog(IReadOnlyList<KeptWrite> Writes, IReadOnlySet<long>
         }
 
         var within = new Period(Writes[0].Write.SentNanos - 1, Writes[^1].Write.EndNanos + 1);
+        var abandoned = Writes.Where(each => each.Fate == KeptFate.Abandoned);
+        List<long> cuts = [.. Healings, .. abandoned.Select(each => each.Write.EndNanos - 1)];
         var outages =
             from outage in OutageFinder.Find(log, pauses, within)
             where !outage.IsPartial && outage.LengthNs >= Outage.CalmNanos
@@ -57,6 +62,7 @@ public sealed record KeptLog(IReadOnlyList<KeptWrite> Writes, IReadOnlySet<long>
             select new SideOutage(outage.StartNs, outage.EndNs, refused, outage.HasEnded)
             {
                 HiddenNs = outage.HiddenNs,
+                WasCutShort = cuts.Exists(at => outage.StartNs < at && at < outage.EndNs),
             };
         return [.. outages];
     }

@@ -147,8 +147,7 @@ internal sealed class RecoveryFinder
         var took = (Baseline.HasStages ? Took(proven, Lull) : null) ?? Took(proven, Brief);
         var least = _disturbed.Count == 0 ? null
             : Took(Math.Max(earliest(true), firstSuccess ?? 0), Brief, isLenient: true);
-        if (least < took && !new Period(recovery.FromNs, recovery.FromNs + least.Value + (Brief * Window))
-            .Among(_disturbed).Any())
+        if (least < took && HadEnded(recovery.FromNs, recovery.FromNs + least.Value, recovery.FromNs + took.Value))
         {
             // Service had been normal for a second when the machine paused, so the pause does not lengthen this.
             took = least;
@@ -208,6 +207,11 @@ internal sealed class RecoveryFinder
             FirstNormal(first, CalmEnd(backNanos), enough, isLenient) is { } index
                 ? Math.Max(0, IdleSince(index, recovery.FromNs) - recovery.FromNs) : null;
     }
+
+    /// <summary>Returns true if no disturbance touched a recovery, and no operation failed in a later one.</summary>
+    private bool HadEnded(long fromNanos, long endNanos, long calmNanos) =>
+        !new Period(fromNanos, endNanos + (Brief * Window)).Among(_disturbed).Any()
+        && _windows.Sample(endNanos / Window, calmNanos / Window).Windows.TrueForAll(window => window.Bad == 0);
 
     /// <summary>Returns the first window from which service was normal, or null if there is none.</summary>
     /// <param name="calmEnd">The window in which the next incident may show.</param>

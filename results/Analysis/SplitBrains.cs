@@ -119,18 +119,6 @@ public static class SplitBrains
         };
     }
 
-    /// <summary>
-    /// Returns true if the old primary only kept its title: it refused or held the writes of a kept connection
-    /// throughout, as during a safe handover.
-    /// </summary>
-    public static bool WasFenced(SplitBrain split, SideWriteMetrics? kept)
-    {
-        var time = new Period(split.StartNs, split.EndNs);
-        var blocked = Period.Union((kept?.Outages ?? []).Select(Period.Of));
-        var covered = time.CoveredBy(blocked);
-        return !split.DidHarm && covered > 0 && time.Length - covered < MinLengthNanos;
-    }
-
     private static RoleSpan? Demotion(SplitBrain split, RoleTimeline roles) => split.Nodes.SelectMany(roles.Of)
         .Where(span => span.Role == NodeRole.Replica && span.FirstNs > split.EndNs).MinBy(span => span.FirstNs);
 

@@ -30,9 +30,13 @@ public sealed record SideOutage(long StartNs, long EndNs, long Failed, bool HasE
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
     public long HiddenNs { get; init; }
 
+    /// <summary>True if the outage lasted until the run undid its fault, or gave up the connection.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool WasCutShort { get; init; }
+
     /// <inheritdoc cref="Outage.IsLowerBound"/>
     [JsonIgnore]
-    public bool IsLowerBound => !HasEnded || HiddenNs > 0;
+    public bool IsLowerBound => !HasEnded || HiddenNs > 0 || WasCutShort;
 
     [JsonIgnore]
     public long LengthNs => EndNs - StartNs;

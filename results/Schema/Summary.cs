@@ -143,6 +143,10 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public long? LongestBlindNs { get; init; }
 
+    /// <summary>The sum of those times.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public long? BlindNs { get; init; }
+
     /// <summary>Null if the run kept no connection beside its load.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SideWriteMetrics? KeptWrites { get; init; }

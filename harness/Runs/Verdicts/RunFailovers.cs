@@ -51,9 +51,7 @@ internal static class RunFailovers
 
         var cuts = (found.FaultRows ?? []).Where(row => row.Kind == FaultKinds.Partition.Name);
         var anomalies = found.Check!.Anomalies;
-        var open = splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))
-            .Where(split => !SplitBrains.WasFenced(split, found.KeptWrites)).ToList();
-        return open.Count == 0 ? null : open;
+        return [.. splits.Select(split => SplitBrains.WithHarm(split, found.Roles, rules, cuts, anomalies))];
     }
 
     /// <summary>

@@ -103,7 +103,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ReadBack = found.ReadBack,
             FreshWrites = SideLosses.AddTo(found.FreshWrites, isKept: false, found, disk),
             KeptWrites = SideLosses.AddTo(found.KeptWrites, isKept: true, found, disk),
-            LongestBlindNs = place.HasService ? LongestProxyPause(metrics) : null,
+            LongestBlindNs = RelayStalls(metrics).Max(),
+            BlindNs = RelayStalls(metrics).Sum() is > 0 and var blind ? blind : null,
             Replicas = found.Replicas,
             Bytes = bytes,
             Instrument = cpus?.Of(load, store, metrics),
@@ -404,8 +405,10 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         return notes;
     }
 
-    private static long? LongestProxyPause(RunMetrics metrics) => metrics.ProxyPauses
-        .Where(pause => pause.Length >= RunMetrics.NotablePauseNanos).Max(pause => (long?)pause.Length);
+    private IEnumerable<long?> RelayStalls(RunMetrics metrics) =>
+        from pause in metrics.ProxyPauses
+        where place.HasService && pause.Length >= RunMetrics.NotablePauseNanos
+        select (long?)pause.Length;
 
     /// <summary>Says how many connections carried the load, since YCSB's users expect one for each client.</summary>
     private string? ConnectionsNote(RunFindings found)

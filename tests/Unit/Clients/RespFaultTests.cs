@@ -35,12 +35,13 @@ public sealed class RespFaultTests
     [Theory]
     [InlineData("0a 1b 0a 0a", "0a", "1b")]
     [InlineData("1a 1b", "1b", "1b")]
-    [InlineData("0a", "1b", "0a")]
-    [InlineData("", "1b", "1b")]
-    public void The_latest_failover_that_a_sentinel_upholds_is_followed_however_many_disagree(
+    [InlineData("0a 0a -", "1b", "0a")]
+    [InlineData("0a - -", "1b", "1b")]
+    [InlineData("- -", "1b", "1b")]
+    public void The_latest_failover_is_followed_until_no_sentinel_upholds_it_and_a_majority_denies_it(
         string upheld, string current, string expected)
     {
-        var opinions = upheld.Split(' ', StringSplitOptions.RemoveEmptyEntries).Select(Parse);
+        var opinions = upheld.Split(' ').Select(word => word == "-" ? null : Parse(word)).ToList();
 
         Assert.Equal(Parse(expected), Sentinels.Choose(Parse(current), opinions));
 

@@ -44,7 +44,7 @@ public sealed class RoleNewsTests
 
     [Theory]
     [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s. For 1.00 s, db0 acknowledged writes that it later dropped")]
-    [InlineData(null, "db0 and db1 were both primary for 3.00 s, which harmed none of the run's writes")]
+    [InlineData(null, "db0 and db1 both claimed to be the primary for 3.00 s")]
     public void Two_primaries_are_an_alarm_only_if_they_did_harm(long? droppedNanos, string sentence)
     {
         var split = Split with { Deposed = "n0", AcknowledgedNs = droppedNanos, ExposedNs = 4 * Second };

@@ -58,20 +58,15 @@ public sealed class KeptWriterTests
         Assert.Empty(Run(Manner.Holds, 12 * Second).Log.Outages([new Period(Deposed, 12 * Second)]));
 
     [Theory]
-    [InlineData(Manner.Holds, null, true)]
-    [InlineData(Manner.Refuses, null, true)]
-    [InlineData(Manner.Refuses, Second, false)]
-    [InlineData(Manner.Disconnects, null, false)]
-    public void Two_primaries_are_no_split_brain_if_the_old_one_accepted_no_write(
-        Manner manner, long? droppedNanos, bool wasFenced)
+    [InlineData(Manner.Holds, 10, true)]
+    [InlineData(Manner.Refuses, 10, true)]
+    [InlineData(Manner.Holds, 15, false)]
+    public void An_outage_that_lasted_until_its_fault_was_undone_is_a_lower_bound(
+        Manner manner, long healedAt, bool isBound)
     {
-        var writer = Run(manner, 12 * Second);
-        SplitBrain split = new(["n0", "n1"], 6 * Second, 12 * Second, 6 * Second, BothAcceptedWrites: false)
-        {
-            AcknowledgedNs = droppedNanos,
-        };
+        var log = Run(manner, 12 * Second).Log with { Healings = [healedAt * Second] };
 
-        Assert.Equal(wasFenced, SplitBrains.WasFenced(split, writer.Metrics with { Outages = writer.Log.Outages([]) }));
+        Assert.Equal(isBound, Assert.Single(log.Outages([])).IsLowerBound);
     }
 
     private KeptWriter Run(Manner manner, long endsAt) => _time.Run(async () =>
