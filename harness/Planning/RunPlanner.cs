@@ -249,7 +249,10 @@ internal static class RunPlanner
     private static async Task<string> OtherFaultAsync(RunPlan plan, CancellationToken cancel)
     {
         FaultKind[] kinds = plan.Place.HasService ? [FaultKinds.Delete, FaultKinds.Pause] : [FaultKinds.Pause];
-        foreach (var kind in kinds.Where(kind => !MayEraseData(plan, kind)))
+
+        // Without a node that could take over, a sequence of failovers can only measure restarts.
+        var needsRestart = plan.Schedule.IsSequence && plan.Store.Nodes == 1;
+        foreach (var kind in kinds.Where(kind => !MayEraseData(plan, kind) && (kind.EndsNode || !needsRestart)))
         {
             try
             {
