@@ -211,9 +211,12 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
     private async Task<PodInside> FromPlanAsync(V1Container container, string[] arguments)
     {
         var variables = await VariablesAsync(container);
-        var image = container.Image.Split('/')[^1].Split(':', '@')[0];
+
+        // A mirror may join the parts of a path with hyphens, as in "mirrored-coreos-etcd".
+        var words = container.Image.Split('/')[^1].Split(':', '@')[0].Split('-');
+        var names = words.Select((_, first) => string.Join('-', words[first..]));
         var program = container.Command is [_, ..] ? null : KnownServer.All.SelectMany(server => server.Programs)
-            .FirstOrDefault(each => each == image || each == image + "d" || each == image + "-server");
+            .FirstOrDefault(each => names.Any(name => each == name || each == name + "d" || each == name + "-server"));
         return new PodInside([string.Join(' ', [program, .. arguments]).Trim()], variables, HasTimeout: false);
     }
 

@@ -66,8 +66,9 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         foreach (var (node, kind) in found.Nodes.SelectMany(_ => faults, (node, kind) => (node, kind)))
         {
             var container = network.ContainerOf(node.Id);
-            var inside = new PodInside(ModelCompose.CommandsOf(network, container), [], HasTimeout: true);
-            var files = new PodFiles([], [DataOf(container) + "/file"]);
+            var inside = BareImageOf(container) is not null ? null
+                : new PodInside(ModelCompose.CommandsOf(network, container), [], HasTimeout: true);
+            var files = inside is null ? null : new PodFiles([], [DataOf(container) + "/file"]);
             var why = PodHarm.WhyNot(kind, PodOf(container), node, inside, files);
             UsageException.ThrowIf(why is not null, $"cannot {kind} {node.Name}: {why}");
         }
@@ -85,6 +86,11 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         if (model.Service == "web" && _setup.GuardsApplication)
         {
             throw new KubeException($"cannot run a shell in {pod.Name()}: a policy forbids it");
+        }
+
+        if (container != Sidecar && BareImageOf(model) is not null)
+        {
+            return Task.FromResult<PodInside?>(null);
         }
 
         var inside = container == Sidecar ? new PodInside(["sleep 5"], [], HasTimeout: true)
@@ -119,6 +125,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         { IsMySql: true } => "/var/lib/mysql",
         _ => "/data",
     };
+
+    private string? BareImageOf(ModelContainer container) => container.Runs?[0] == 0 ? _setup.BareImage : null;
 
     private bool IsLabelled(ModelContainer container) =>
         !_setup.IsScattered && (_setup.IsChart || container.Service == "web" || container.Runs?[0] == 0);
@@ -170,7 +178,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         var owner = container.Runs is [var database, _] ? $"{database} {part}" : container.Service;
         var main = new V1Container
         {
-            Name = container.Id, Image = container.Command, Args = ModelCompose.ArgumentsOf(network, container),
+            Name = container.Id, Image = BareImageOf(container) ?? container.Command,
+            Args = ModelCompose.ArgumentsOf(network, container)[(BareImageOf(container) is null ? 0 : 1)..],
             Ports = [.. container.Ports.Select(port => new V1ContainerPort { ContainerPort = port })],
             Env = [.. container.Variables.Select(each => each.Split('=', 2))
                 .Select(each => new V1EnvVar { Name = each[0], Value = each[1] })],

@@ -7,7 +7,8 @@ public sealed class RemedyTests
     [InlineData(true)]
     public void A_failover_test_of_a_single_cache_is_not_offered_a_pause(bool isInPods)
     {
-        var cache = new Database(Product.Redis, Layout.Single, [new("cache")], LoginPlace.NoPassword) { IsCache = true };
+        var cache =
+            new Database(Product.Redis, Layout.Single, [new("cache")], LoginPlace.NoPassword) { IsCache = true };
         var topology = new Topology(1, "shop", [cache], [], Fault.KillFailover)
         {
             Pods = isInPods ? new PodSetup(ServiceKind.Headless, IsChart: true, TimeSpan.FromSeconds(1)) : null,

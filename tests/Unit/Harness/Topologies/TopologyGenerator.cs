@@ -53,6 +53,12 @@ internal sealed class TopologyGenerator(int seed)
 
         main = main with { DelaysFlush = main.IsMySql && Chance(25) };
 
+        // Without a shell, no connection can be seen, and no file can be read.
+        if (main is { Product: Product.Etcd, Login: LoginPlace.NoPassword or LoginPlace.Variable } && !pods.IsScattered)
+        {
+            pods = pods with { BareImage = Pick(null, "coreos/etcd:v3.5", "mirrored-coreos-etcd:v3.5") };
+        }
+
         // An operator points the Service at any one member of a Galera cluster, and moves it if that fails.
         if (main.Layout == Layout.Galera)
         {

@@ -195,6 +195,22 @@ public sealed class UserPodTests
     }
 
     [Theory]
+    [InlineData("registry.example/coreos/etcd:v3.5", "etcd")]
+    [InlineData("registry.example:5000/mirrored-coreos-etcd:v3.5", "etcd")]
+    [InlineData("library-nats@sha256:00", "nats-server")]
+    [InlineData("nats-server-config-reloader:1", "")]
+    [InlineData("prometheus-nats-exporter", "")]
+    public async Task Without_a_shell_the_end_of_the_name_of_the_image_names_the_program(string image, string program)
+    {
+        var pod = Pod("db-0");
+        pod.Spec.Containers[0].Image = image;
+
+        var listed = await new PodListing(Scope("shop", pod), new NoShell(), DateTime.UtcNow).ListAsync([]);
+
+        Assert.Equal([program], listed[0].Commands);
+    }
+
+    [Theory]
     [InlineData(false, "db-0")]
     [InlineData(true, "db-0 watcher-1")]
     public async Task Only_a_partition_looks_for_Sentinels_that_share_nothing_with_their_servers(
