@@ -179,7 +179,8 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
         var main = new V1Container
         {
             Name = container.Id, Image = BareImageOf(container) ?? container.Command,
-            Args = ModelCompose.ArgumentsOf(network, container)[(BareImageOf(container) is null ? 0 : 1)..],
+            Args = BareImageOf(container) is null
+                ? ModelCompose.ArgumentsOf(network, container) : ["--data-dir=" + DataOf(container)],
             Ports = [.. container.Ports.Select(port => new V1ContainerPort { ContainerPort = port })],
             Env = [.. container.Variables.Select(each => each.Split('=', 2))
                 .Select(each => new V1EnvVar { Name = each[0], Value = each[1] })],

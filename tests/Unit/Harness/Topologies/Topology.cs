@@ -131,7 +131,7 @@ internal sealed record PodSetup(ServiceKind Service, bool IsChart, TimeSpan Retu
     /// <summary>True if the cluster refuses to run a command in the application's Pod.</summary>
     public bool GuardsApplication { get; init; }
 
-    /// <summary>The image of servers that have no shell and name no program, as with etcd's charts, or null.</summary>
+    /// <summary>The image of servers that have no shell and name only their data directory, or null.</summary>
     public string? BareImage { get; init; }
 }
 
