@@ -243,7 +243,8 @@ internal static class RunPlanner
     // Unlike a kill, a deletion lets the server flush its log or write a snapshot.
     private static bool MayEraseData(RunPlan plan, FaultKind kind) =>
         plan.Store.IsInMemory && kind.EndsNode && !plan.Faults.AllowOutage
-        && (kind != FaultKinds.Delete || plan.Store.LosesAtShutdown);
+        && (kind != FaultKinds.Delete || plan.Store.LosesAtShutdown
+            || plan.Store.Containers?.Pods is { MayEndAbruptly: true });
 
     /// <summary>Names a way to cause a failover that would pass the same checks.</summary>
     private static async Task<string> OtherFaultAsync(RunPlan plan, CancellationToken cancel)

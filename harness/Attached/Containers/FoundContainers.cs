@@ -39,7 +39,11 @@ internal sealed record Neighbour(string Id, string Name, string ShortName);
 
 /// <param name="Place">The namespace and the context, for messages.</param>
 /// <param name="GracePeriod">The longest time that the Pod of a node may take to shut down.</param>
-internal sealed record FoundPods(string Place, TimeSpan GracePeriod, IPodAddresses Addresses);
+internal sealed record FoundPods(string Place, TimeSpan GracePeriod, IPodAddresses Addresses)
+{
+    /// <summary>True if a deletion may kill a server before it has saved its data.</summary>
+    public bool MayEndAbruptly { get; init; }
+}
 
 /// <summary>The parts that the user's containers play in an attached store.</summary>
 /// <param name="Primary">The only node that claims to lead, or null if none or several do.</param>

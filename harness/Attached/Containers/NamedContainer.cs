@@ -140,6 +140,10 @@ internal sealed record NamedContainer(string Id, string Name, IReadOnlyList<stri
 
     public bool IsSentinel => Commands.Any(RunsSentinel);
 
+    /// <summary>True if its grace period is tiny, or its process 1 is a shell, which passes no SIGTERM on.</summary>
+    public bool MayEndAbruptly => GracePeriod < TimeSpan.FromSeconds(5)
+        || CommandLines.ProgramOf(Commands is [var first, ..] ? first : "") is "sh" or "bash" or "ash" or "dash";
+
     /// <inheritdoc cref="Companions.RunsMonitor"/>
     public bool IsMonitor => Companions.All.Any(each => each.RunsMonitor(this));
 

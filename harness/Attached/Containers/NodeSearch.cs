@@ -67,7 +67,11 @@ internal sealed class NodeSearch(SystemDescription system, IReadOnlyList<string>
         {
             Writers = writers,
             Pods = service?.Entry is { } entry
-                ? new(entry.Place, own.Max(each => each.GracePeriod), entry.Addresses) : null,
+                ? new(entry.Place, own.Max(each => each.GracePeriod), entry.Addresses)
+                {
+                    MayEndAbruptly = own.Any(each => each.MayEndAbruptly),
+                }
+                : null,
         };
     }
 

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 
 /// <summary>The file system of a running container.</summary>
 /// <param name="Mounts">The paths of its writable mounts.</param>
-/// <param name="Used">The working directories and open files of its processes, as far as they can be seen.</param>
+/// <param name="Used">The open files of its processes, as far as they can be seen.</param>
 internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used)
 {
     /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>

@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Net;
 using System.Text.RegularExpressions;
 using k8s.Models;
 using Testbed.Clients;
@@ -179,7 +180,16 @@ internal sealed partial class PodListing(ServiceScope scope, IPodDoors doors, Da
     /// </summary>
     private async Task<NamedContainer> ClientAsync(V1Pod pod)
     {
-        var variables = await Task.WhenAll(pod.Spec.Containers.Reverse().Select(VariablesAsync));
+        List<string>[] variables = [];
+        try
+        {
+            variables = await Task.WhenAll(pod.Spec.Containers.Reverse().Select(VariablesAsync));
+        }
+        catch (KubeException e) when (e.Status == HttpStatusCode.Forbidden)
+        {
+            // The run may find its login elsewhere, and otherwise asks for one.
+        }
+
         return new NamedContainer(IdOf(pod.Name(), pod.Spec.Containers[0].Name), pod.Name(), [])
         {
             Pod = pod.Name(), Variables = [.. variables.SelectMany(each => each)],

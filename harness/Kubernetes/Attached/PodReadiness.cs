@@ -19,7 +19,7 @@ internal sealed class PodReadiness
     public int? Awaited(IReadOnlyList<V1Pod?> pods, DateTime now)
     {
         var unready = pods.Index().Where(each => !IsReady(each.Item))
-            .Select(each => (each.Index, Age: now - (each.Item?.Metadata.CreationTimestamp ?? now))).ToList();
+            .Select(each => (each.Index, Age: now - (UnreadySince(each.Item) ?? now))).ToList();
         if (!HasBegun)
         {
             _excused = unready.Count(each => each.Age >= StartWait.Limit);
@@ -27,6 +27,10 @@ internal sealed class PodReadiness
 
         return unready.Count > _excused ? unready.MinBy(each => each.Age).Index : null;
     }
+
+    private static DateTime? UnreadySince(V1Pod? pod) =>
+        pod?.Status?.Conditions?.FirstOrDefault(each => each.Type == "Ready")?.LastTransitionTime
+            ?? pod?.Metadata.CreationTimestamp;
 
     private static bool IsReady(V1Pod? pod) => pod is { Metadata.DeletionTimestamp: null, Status.Conditions: { } all }
         && all.Any(condition => condition is { Type: "Ready", Status: "True" });

@@ -28,7 +28,7 @@ internal static class PodScripts
     public const string Files = $"""
         {Each}
         cat /proc/self/mounts; {EndAnswer}
-        each 'ls -l $d/cwd $d/fd/'; {EndAnswer}
+        each 'ls -l $d/fd/'; {EndAnswer}
         """;
 
     /// <summary>Answers with the Pod's TCP sockets, and the address of the API server.</summary>

@@ -4,6 +4,7 @@ using System.Text.RegularExpressions;
 using k8s.Models;
 using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Machine.Processes;
 
 namespace Testbed.Harness.Kubernetes.Attached;
@@ -68,13 +69,14 @@ internal sealed partial class PodTies(ServiceScope scope)
     private static bool HoldsData(NamedContainer container) =>
         KnownServer.All.Any(server => container.Runs(server.Programs));
 
-    // A job that uses the tools of the server's image has neither its port nor a claim.
+    // A backup or another client may use the tools of the server's image.
     private static bool MayBeMember(V1Pod pod, NamedContainer server)
     {
         var twins = pod.Spec.Containers.Where(each => each.Image == server.Image).ToList();
         var ports = twins.SelectMany(each => each.Ports ?? []).Select(port => port.ContainerPort);
         var hasClaim = (pod.Spec.Volumes ?? []).Any(volume => volume.PersistentVolumeClaim is not null);
-        return twins.Count > 0 && (hasClaim || ports.Intersect(server.Ports).Any());
+        var isJob = PodDirectory.ControllerOf(pod)?.Kind == "Job";
+        return twins.Count > 0 && !isJob && (hasClaim || ports.Intersect(server.Ports).Any());
     }
 
     private static bool MayBeSentinel(V1Pod pod) => pod.Spec.Containers

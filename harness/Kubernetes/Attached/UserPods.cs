@@ -108,6 +108,11 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
             }
         }
 
+        if (kind == FaultKinds.Delete && files is null)
+        {
+            SayOnce("WARNING: the real mounts could not be read, so a VOLUME of the image might hide the persistent one");
+        }
+
         var why = PodHarm.WhyNot(kind, pod, node, inside, files);
         if (kind == FaultKinds.Partition)
         {

@@ -1,7 +1,25 @@
+using Testbed.Harness.Attached.Containers;
+
 namespace Testbed.Tests.Unit.Topologies;
 
 public sealed class RemedyTests
 {
+    [Theory]
+    [InlineData("redis-server *:6379", 30, false)]
+    [InlineData("/usr/bin/tini -- redis-server", 30, false)]
+    [InlineData("/bin/sh start.sh", 30, true)]
+    [InlineData("redis-server *:6379", 1, true)]
+    public void A_snapshot_at_shutdown_is_trusted_only_if_the_server_gets_the_signal_and_time(
+        string first, int graceSeconds, bool isAbrupt)
+    {
+        var container = new NamedContainer("db", "db", [first])
+        {
+            GracePeriod = TimeSpan.FromSeconds(graceSeconds), Door = null!,
+        };
+
+        Assert.Equal(isAbrupt, container.MayEndAbruptly);
+    }
+
     [Theory]
     [InlineData(false)]
     [InlineData(true)]

@@ -100,7 +100,7 @@ public sealed class UserPodTests
         var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
         var files = PodFiles.Parse(
             $"overlay / overlay rw,relatime 0 0\n/dev/b /data ext4 rw 0 0\n/dev/a {mount} ext4 rw 0 0\n/dev/a /data/x ext4 ro 0 0\n",
-            $"lrwxrwxrwx 1 db db 0 Jan 4 12:00 /proc/1/cwd -> /\n\n/proc/1/fd/:\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n");
+            $"total 0\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n");
 
         Assert.All([FaultKinds.Delete, FaultKinds.Kill], fault =>
         {
@@ -126,7 +126,7 @@ public sealed class UserPodTests
         Assert.Equal(isRefused, PodHarm.WhyUpgraded(pod, set) is not null);
     }
 
-    /// <summary>A letter stands for a Pod: Ready, unready for long, new and unready, or missing.</summary>
+    /// <summary>A letter stands for a Pod: Ready, unready for long, newly unready, or missing.</summary>
     [Theory]
     [InlineData("RRR", "RRR", null)]
     [InlineData("RRR", "RnR", 1)]
@@ -148,8 +148,14 @@ public sealed class UserPodTests
 
         V1Pod? Of(char state) => state == '-' ? null : new()
         {
-            Metadata = new() { CreationTimestamp = state == 'n' ? now : DateTime.UnixEpoch },
-            Status = new() { Conditions = [new() { Type = "Ready", Status = state == 'R' ? "True" : "False" }] },
+            Metadata = new() { CreationTimestamp = DateTime.UnixEpoch },
+            Status = new() { Conditions = [ConditionOf(state)] },
+        };
+
+        V1PodCondition ConditionOf(char state) => new()
+        {
+            Type = "Ready", Status = state == 'R' ? "True" : "False",
+            LastTransitionTime = state == 'n' ? now : DateTime.UnixEpoch,
         };
     }
 
