@@ -67,7 +67,7 @@ internal sealed class ClusterWatch : IDisposable
         {
             AllCaughtUpNanos = CatchUp.AllCaughtUpNanos,
             PromptSuccesses = recorder.CountPromptSuccesses,
-            NameOf = node => run.Store.Containers?.Nodes[node].ShortName,
+            NameOf = run.Store.NameOf,
 
             // A gate needs the phase "recovered" to judge a build that stays slow after a node's return.
             Goodput = run.Context.Round == RoundKind.Main
@@ -277,6 +277,7 @@ internal sealed class ClusterWatch : IDisposable
             InFlight = load.InFlight,
             Records = load.Own.Progress,
             NodeStates = [.. Sampler.Last.Select(r => r.State)],
+            NodeNames = [.. Enumerable.Range(0, _run.Store.Nodes).Select(_run.Store.NameOf)],
             Budget = origin is null ? null : _budget?.Last,
             Faults = [.. Tracker.Records.Where(fault => fault.TookEffect).Select(Live)],
         });

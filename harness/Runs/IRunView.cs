@@ -96,6 +96,9 @@ internal sealed record LiveStatus
     /// <summary>State of each node: up, down, paused, starting.</summary>
     public required IReadOnlyList<string> NodeStates { get; init; }
 
+    /// <summary>The names by which the user knows the nodes. A node without one is shown by its id.</summary>
+    public IReadOnlyList<string> NodeNames { get; init; } = [];
+
     /// <summary>How many more nodes may fail, or null if unknown.</summary>
     public BudgetRow? Budget { get; init; }
 

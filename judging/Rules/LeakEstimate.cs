@@ -24,7 +24,7 @@ public readonly record struct LeakEstimate(double Most, bool IsSmall, bool IsSho
     /// <summary>The two-sided p-value that shows a leak. It is small, since a gate looks after each pair.</summary>
     private const double LevelToFail = 0.02;
 
-    /// <summary>A heap may double in some launches and not in others, so leak rounds must show more than that.</summary>
+    /// <summary>A heap may double in some launches only, so leak rounds must show more than that.</summary>
     private const double BeyondDoubling = 2.5;
 
     /// <summary>True if the heap grew enough to hide a leak, and the leak rounds so far do not settle that.</summary>

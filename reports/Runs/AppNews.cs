@@ -82,11 +82,17 @@ internal static partial class AppNews
         if (back.Where(each => each.Outcome == AppOutcome.Later).MaxBy(each => each.DownNs) is { } late)
         {
             string some = late.Outages.All(outage => outage.IsPartial) ? "partly " : "";
-            string helped = WasHelped(late, findings) ? ", and only when the old primary had returned" : "";
-            yield return new News(NewsRank.Outage, late is { DatabaseDownNs: 0, FaultIds: [] }
-                ? $"The application was {some}down for {Down(late)}, although the database had no outage"
-                : $"The application came back later than the database{helped}: at {Incident(late, findings)} it was "
-                    + $"{some}down for {Down(late)}, and the database for {DatabaseDown(late, findings)}");
+            yield return new News(NewsRank.LongerOutage, late is { DatabaseDownNs: 0, FaultIds: [] }
+                ? $"The application was {some}down for {Down(late)}, although the database was not"
+                : $"The application was {some}down for {Down(late)} at {Incident(late, findings)}, but the database "
+                    + $"only for {DatabaseDown(late, findings)}")
+            {
+                Next = "check the timeouts of the application's connection pool",
+            };
+            if (WasHelped(late, findings))
+            {
+                yield return new News(NewsRank.LongerOutage, "It came back only when the old primary had returned");
+            }
         }
         else if (back.MaxBy(each => each.DownNs) is { DownNs: > 0 } worst)
         {
@@ -95,8 +101,8 @@ internal static partial class AppNews
         }
         else if (back.Count == app.Recoveries.Count && app.Health is AppHealth.Steady or AppHealth.Serving)
         {
-            string text = app.KnowsOnlyStatus ? "The application's status showed no outage"
-                : "The application had no outage";
+            string text = app.KnowsOnlyStatus ? "The application's status showed no downtime"
+                : "The application had no downtime";
             yield return new News(NewsRank.Outage, text + (app.OnlyReads ? ", but its request only reads" : ""));
         }
     }
@@ -113,7 +119,7 @@ internal static partial class AppNews
         if (app.RequestsPerSecond is < AppLog.RequestsPerSecond and int rate)
         {
             yield return new News(NewsRank.Aftermath,
-                $"It got only {rate} requests a second, so its outages are known to {Units.Micros(1e6 / rate)}");
+                $"It got only {rate} requests a second, so its downtime is known to {Units.Micros(1e6 / rate)}");
         }
 
         if (PassedOnlyKills(app, findings))

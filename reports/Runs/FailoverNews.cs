@@ -114,6 +114,7 @@ internal static class FailoverNews
             _ when attempts.Count == 1 => "",
             [var only] => $", {(only.Lost == 1 ? "" : "all ")}in {only.Name}",
             [var one, var other] => $", {Units.Count(one.Lost)} in {one.Name} and {Units.Count(other.Lost)} in {other.Name}",
+            _ when places.Count == attempts.Count => ", some in each failover",
             _ => $", in {Units.Count(places.Count)} of the failovers",
         };
     }

@@ -15,7 +15,7 @@ internal enum NewsRank
     /// <summary>The faults that were injected, and that no operation failed.</summary>
     Faults,
 
-    /// <summary>An outage of other clients that was much longer than any of the load's.</summary>
+    /// <summary>An outage of other clients or the application that was much longer than any of the load's.</summary>
     LongerOutage,
     Outage,
 

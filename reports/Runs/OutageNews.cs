@@ -26,7 +26,7 @@ internal static class OutageNews
     /// <summary>Returns the words that keep a reader from blaming an outage on the run's failovers or faults.</summary>
     private static string Prefix(Outage outage, Findings findings)
     {
-        if (findings.OtherOutages.Count < findings.Outages.Count)
+        if (findings.OtherOutages.Count < findings.Outages.Count && outage.FaultIds.Count == 0)
         {
             return "apart from the failovers, ";
         }

@@ -210,6 +210,12 @@ public sealed class PromiseCheck
             return $"{store} promises " + (promises.Isolation is { } level ? IsolationText.Of(level) : "none");
         }
 
+        string subject = Scope.WeakSettings is { } settings ? $"as it is configured ({settings}), {store}" : store;
+        if (check.Result.Counts.LostWrites > 0 && !check.AllowsMisses)
+        {
+            return $"{subject} does not promise to keep every write";
+        }
+
         string kept = string.Join(
             ", ", Findings.Where(one => one.Held == true && promises.Has(one.Promise)).Select(PromiseText.Of));
         string promise = check.Verdict == VerdictKind.Invalid ? "linearizability" : "that replicas converge";
@@ -218,7 +224,6 @@ public sealed class PromiseCheck
             promise = PromiseText.Of(Promise.LinearizableScans);
         }
 
-        string subject = Scope.WeakSettings is { } settings ? $"as it is configured ({settings}), {store}" : store;
         return $"{subject} does not promise {promise}"
             + (kept.Length == 0 ? "" : $", and kept its promises: {kept}");
     }

@@ -78,7 +78,7 @@ internal static class RoleNews
         };
 
         yield return new News(NewsRank.Aftermath, worst is { Deposed: { } node, AcknowledgedNs: long nanos }
-            ? $"For {Units.Nanos(nanos)}, {NodeNames.Short(run, node)} acknowledged writes that it later dropped"
+            ? $"The old primary {NodeNames.Short(run, node)} dropped the writes of its last {Units.Nanos(nanos)}"
             : "Both primaries accepted writes");
     }
 

@@ -47,7 +47,7 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
     {
         List<News> news = [.. Sources.SelectMany(source => source(findings)).OrderBy(each => each.Rank)];
         int room = MaxWords - WordsIn(findings.Standing.Word);
-        if (news is [{ IsContext: true } context, { Rank: not NewsRank.Aftermath } effect, ..]
+        if (news is [{ IsContext: true } context, { Rank: > NewsRank.Faults and < NewsRank.Aftermath } effect, ..]
             && WordsIn(context.Text) + WordsIn(effect.Text) > room)
         {
             news.Reverse(0, 2);
@@ -55,7 +55,8 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
 
         string[] sentences =
             [.. news.Select(each => Sentence(NodeNames.InText(findings.Run, each.Text), findings.Run))];
-        string[] next = [.. news.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps)];
+        IEnumerable<string> steps = news.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps);
+        string[] next = [.. steps.Select(step => NodeNames.InText(findings.Run, step))];
         int count = 0;
         while (count < sentences.Length && sentences.Take(count + 1).Sum(WordsIn) <= room)
         {
@@ -88,7 +89,8 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
         NewsRank.NotTested => "The run did not test all that it should have",
         NewsRank.MissedLimit => "A limit was missed",
         NewsRank.LongerOutage or NewsRank.Outage or NewsRank.Stall => "The store did not serve all requests in time",
-        _ => "No anomaly was found",
+        null => "No anomaly was found",
+        _ => "The result is as follows",
     };
 
     /// <summary>Capitalizes a clause unless it begins with a name, and gives it a full stop.</summary>

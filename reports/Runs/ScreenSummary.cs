@@ -87,7 +87,7 @@ internal static class ScreenSummary
         bool needsEvidence = NeedsEvidence(summary);
         bool hasTables = !needsEvidence || has(Part.Measurements);
         bool isAllShown = summary.Check.Counterexample is null || (needsEvidence && has(Part.Evidence));
-        string more = isAllShown ? "" : ", has a counterexample";
+        string more = isAllShown ? "" : "; both include a counterexample";
         bool hasFailoverTable = findings.Series is not null;
         Labelled?[] facts =
         [

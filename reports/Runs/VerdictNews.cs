@@ -23,8 +23,12 @@ internal static class VerdictNews
             string broken when causes is [{ Kind: CauseKind.PromiseBroken }, ..] => [broken],
             _ => causes.Take(rank == NewsRank.Violation ? 1 : causes.Count).Select(cause => cause.Detail).Distinct(),
         };
-        string? next = summary.Check.Counterexample is not null && rank == NewsRank.Violation
-            ? "read the counterexample below" : causes.Select(cause => cause.Remedy).OfType<string>().FirstOrDefault();
+        string? next = causes.Select(cause => cause.Remedy).OfType<string>().FirstOrDefault();
+        if (summary.Check.Counterexample is not null && rank == NewsRank.Violation)
+        {
+            next ??= "read the counterexample below";
+        }
+
         return texts.Select(text => new News(rank, text) { Title = title, Next = next });
     }
 

@@ -102,6 +102,18 @@ internal sealed record StoreFacts : StoreSetup
     /// <summary>True unless it is certain that no other node can take over from the leader.</summary>
     public bool MayFailOver => System.Facts.HasLeader && (Tolerance is { } known ? known > 0 : Nodes > 1);
 
+    /// <summary>Returns the name by which the user knows a node: its container, its address, or else its id.</summary>
+    public string NameOf(int node)
+    {
+        if (Containers is not null)
+        {
+            return Containers.Nodes[node].ShortName;
+        }
+
+        var hasAddress = System.BuiltIn is null && Nodes > 1 && AttachTo.Count == Nodes;
+        return hasAddress ? AttachTo[node] : FormattableString.Invariant($"n{node}");
+    }
+
     /// <inheritdoc cref="IPodAddresses.NameTunnels"/>
     public string NameTunnels(string text) => Containers?.Pods?.Addresses.NameTunnels(text) ?? text;
 

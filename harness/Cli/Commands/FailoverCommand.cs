@@ -51,8 +51,8 @@ internal static class FailoverCommand
     {
         if (url is not null)
         {
-            UsageException.ThrowIf(url.AsSpan().IndexOfAny(':', '=') < 0,
-                $"'{url}' is not a URL; put --compose before a project, or --service before a Service");
+            UsageException.ThrowIf(url.AsSpan().IndexOfAny('/', '=') < 0,
+                $"'{url}' is not a URL such as redis://host:6379; for a project use --compose, and for a Service --service");
             UsageException.ThrowIf(spec.IsExplicit(Flags.Nodes), "the database is given twice; leave out --nodes");
             spec = spec.Over(RunSpec.Read([new FlagText(Flags.Nodes, url, Origin.Given, "URL")], context.DirectoryPath));
         }

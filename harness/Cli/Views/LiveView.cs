@@ -165,7 +165,7 @@ internal sealed class LiveView : IRunView
                 }
             }
 
-            yield return ("nodes", Nodes(status.NodeStates));
+            yield return ("nodes", Nodes(status.NodeStates, status.NodeNames));
             if (status.Budget is { } budget)
             {
                 var colour = Math.Min(budget.NodesUntilOutage, budget.NodesUntilLoss) switch
@@ -227,8 +227,12 @@ internal sealed class LiveView : IRunView
             .Where(kind => kind.Item2 is not null)
             .Select(kind => $"{kind.Item1} p99 [bold]{StatusLine.Micros(kind.Item2!.Value)}[/]"));
 
-    private static string Nodes(IReadOnlyList<string> states) => string.Join("  ", states.Select((state, i) =>
-        string.Create(CultureInfo.InvariantCulture, $"[{Colour(state)}]n{i} {Shown(state)}[/]")));
+    private static string Nodes(IReadOnlyList<string> states, IReadOnlyList<string> names) =>
+        string.Join("  ", states.Select((state, i) =>
+        {
+            var name = names.ElementAtOrDefault(i) ?? FormattableString.Invariant($"n{i}");
+            return $"[{Colour(state)}]{Markup.Escape(name)} {Shown(state)}[/]";
+        }));
 
     private static string Colour(string state) => state switch
     {

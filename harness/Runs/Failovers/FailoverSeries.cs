@@ -341,6 +341,7 @@ internal sealed class FailoverSeries(
         var how = result.Failure ?? "succeeded, but " + NoSuccessor();
         var although = Round.Successor is null ? "" : $", although {Takeover}";
         var failure = $"the trigger {how}{although}; {result.Output}";
+        _remedy = "run the trigger by hand, and check that it moves the primary";
         await FinishAsync(record with { IsRefuted = true, Evidence = failure });
         if (result.Failure is not null)
         {
@@ -400,7 +401,7 @@ internal sealed class FailoverSeries(
         {
             if (await PollAsync(() => witness.WhyIncompleteAsync(cancel), deadline, cancel) is { } gap)
             {
-                return $"the old primary {OldPrimary} did not rejoin {Within}: {gap}";
+                return $"the cluster was not complete again {Within}: {gap}";
             }
 
             var since = Now;

@@ -55,9 +55,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     public Failover WithUnasked(Failover round) =>
         FailoverAnalysis.WithUnasked(round, roles.Timeline, roles.NowNanos, store.RoleRules().HidesMembers);
 
-    /// <summary>Returns the name of a node's container, if it has one, and otherwise the given name.</summary>
-    public string Shown(string name) => store.Containers?.Nodes
-        .Where((_, node) => LinkPlan.NodeName(node) == name).FirstOrDefault()?.ShortName ?? name;
+    /// <summary>Returns the user's name for a node's id. Any other name stays as it is.</summary>
+    public string Shown(string name) => Enumerable.Range(0, store.Nodes)
+        .Where(node => LinkPlan.NodeName(node) == name).Select(store.NameOf).FirstOrDefault() ?? name;
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
     public async Task<string?> RememberAsync(CancellationToken cancel)

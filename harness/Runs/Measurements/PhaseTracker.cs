@@ -49,8 +49,8 @@ internal sealed class PhaseTracker(
     /// </summary>
     public Func<long?> AllCaughtUpNanos { get; init; } = () => 0;
 
-    /// <summary>Returns the name by which the user knows a node, or null if it has only its id.</summary>
-    public Func<int, string?> NameOf { get; init; } = _ => null;
+    /// <summary>Returns the name by which the user knows a node.</summary>
+    public Func<int, string> NameOf { get; init; } = node => FormattableString.Invariant($"n{node}");
 
     /// <summary>The current phase, or null outside the measurement period.</summary>
     public string? Phase { get; private set; }
@@ -318,8 +318,7 @@ internal sealed class PhaseTracker(
 
     private string? Describe(FaultRecord r)
     {
-        var node = r.Node is { } n
-            ? NameOf(n) ?? string.Create(CultureInfo.InvariantCulture, $"n{n}") : r.Fault.Target.Word;
+        var node = r.Node is { } n ? NameOf(n) : r.Fault.Target.Word;
         var kind = r.Fault.Kind;
         return r.State switch
         {

@@ -103,8 +103,8 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ReadBack = found.ReadBack,
             FreshWrites = SideLosses.AddTo(found.FreshWrites, isKept: false, found, disk),
             KeptWrites = SideLosses.AddTo(found.KeptWrites, isKept: true, found, disk),
-            LongestBlindNs = RelayStalls(metrics).Max(),
-            BlindNs = RelayStalls(metrics).Sum() is > 0 and var blind ? blind : null,
+            LongestBlindNs = place.HasService ? LongestProxyPause(metrics) : null,
+            BlindNs = place.HasService && ProxyPauses(metrics).Sum() is > 0 and var blind ? blind : null,
             Replicas = found.Replicas,
             Bytes = bytes,
             Instrument = cpus?.Of(load, store, metrics),
@@ -352,7 +352,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         if (place.HasService && LongestProxyPause(metrics) is { } stall)
         {
             notes.Add($"the way through the API server and the relay stalled, and disturbed the load for {Units.Nanos(stall)}; "
-                + "that is not counted as an outage, but latencies and failed operations include it");
+                + "that is not counted as downtime, but latencies and failed operations include it");
         }
         else if (LongestProxyPause(metrics) is { } proxyPause)
         {
@@ -405,10 +405,10 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         return notes;
     }
 
-    private IEnumerable<long?> RelayStalls(RunMetrics metrics) =>
-        from pause in metrics.ProxyPauses
-        where place.HasService && pause.Length >= RunMetrics.NotablePauseNanos
-        select (long?)pause.Length;
+    private static long? LongestProxyPause(RunMetrics metrics) => ProxyPauses(metrics).Max();
+
+    private static IEnumerable<long?> ProxyPauses(RunMetrics metrics) => metrics.ProxyPauses
+        .Where(pause => pause.Length >= RunMetrics.NotablePauseNanos).Select(pause => (long?)pause.Length);
 
     /// <summary>Says how many connections carried the load, since YCSB's users expect one for each client.</summary>
     private string? ConnectionsNote(RunFindings found)

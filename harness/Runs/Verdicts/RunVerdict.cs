@@ -67,7 +67,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
         if (found.Reordering is { } reordering && verdict == VerdictKind.Invalid)
         {
             reason += "; " + reordering;
-            checkReason += "; " + reordering;
+            causes = [causes[0] with { Remedy = store.System.Redact(reordering) }, .. causes.Skip(1)];
         }
 
         return new RunVerdict(

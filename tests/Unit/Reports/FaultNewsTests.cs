@@ -86,7 +86,7 @@ public sealed class FaultNewsTests
 
         RunHeadline headline = RunHeadline.Of(new Findings(run));
 
-        Assert.StartsWith("2 of 5 nodes were killed. " + failures, headline.Whole, StringComparison.Ordinal);
+        Assert.StartsWith("" + failures, headline.Whole, StringComparison.Ordinal);
         Assert.Equal(1, Regex.Count(headline.Whole, Regex.Escape(failures)));
     }
 

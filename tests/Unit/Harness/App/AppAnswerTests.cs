@@ -102,7 +102,7 @@ public sealed class AppAnswerTests
 
         Assert.Equal(health, run.Summary.App!.Health);
         Assert.Equal(isSaid, run.Text.Contains("Only the status", StringComparison.Ordinal));
-        Assert.DoesNotContain("had no outage", run.Text, StringComparison.Ordinal);
+        Assert.DoesNotContain("had no downtime", run.Text, StringComparison.Ordinal);
     }
 
     [Fact]

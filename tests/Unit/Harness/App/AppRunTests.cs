@@ -152,9 +152,9 @@ public sealed class AppRunTests
     }
 
     [Theory]
-    [InlineData("POST", "ReplacedLate", "came back later than the database: at the kill at 2.0 s it was down for 6.")]
+    [InlineData("POST", "ReplacedLate", "The application was down for 6.")]
     [InlineData("POST", "FailsForEver", "The application did not recover from the kill at 2.0 s")]
-    [InlineData("GET", "FailsForEver", "The application had no outage, but its request only reads")]
+    [InlineData("GET", "FailsForEver", "The application had no downtime, but its request only reads")]
     public void A_scheduled_fault_is_followed_beyond_the_end_of_the_load(string method, string stale, string words)
     {
         using var shop = new Shop(new Pool(Enum.Parse<Stale>(stale)));

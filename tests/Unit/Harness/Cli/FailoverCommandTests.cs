@@ -30,7 +30,8 @@ public sealed class FailoverCommandTests
 
     [Theory]
     [InlineData("", "no database is given; add --compose PROJECT")]
-    [InlineData("shop", "'shop' is not a URL; put --compose before a project")]
+    [InlineData("shop", "for a project use --compose")]
+    [InlineData("db:6379", "'db:6379' is not a URL such as redis://")]
     [InlineData(Url + " --nodes " + Url, "the database is given twice")]
     public async Task A_missing_or_unclear_database_gets_one_line(string words, string line)
     {

@@ -60,7 +60,7 @@ public sealed class FailoverRunTests : IDisposable
 
     [Theory]
     [InlineData(Leadership.TooManyPrimaries, "was lost so far, but a primary")]
-    [InlineData(Leadership.Normal, "was lost. n0 and n1 were both primary")]
+    [InlineData(Leadership.Normal, "was lost. n0 and n1 both claimed")]
     public void After_a_split_brain_the_absence_of_lost_writes_is_qualified(Leadership left, string words)
     {
         var run = Run("--failovers=1");
@@ -257,7 +257,7 @@ public sealed class FailoverRunTests : IDisposable
         var run = Run("--failovers=2");
 
         Assert.Equal((VerdictKind.Void, 4), (run.Summary.Verdict, _host.Launches.Count));
-        Assert.StartsWith("only 1 of 2 failovers took place: the old primary n0 did not rejoin", run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.StartsWith("only 1 of 2 failovers took place: the cluster was not complete again", run.Summary.VerdictReason, StringComparison.Ordinal);
 
         // The old primary only claims its role, and nothing shows that it could commit.
         Assert.Single(run.Run.Roles().Rivalries());
