@@ -78,7 +78,7 @@ internal static class RoleNews
         };
 
         yield return new News(NewsRank.Aftermath, worst is { Deposed: { } node, AcknowledgedNs: long nanos }
-            ? $"The old primary {NodeNames.Short(run, node)} dropped the writes of its last {Units.Nanos(nanos)}"
+            ? $"The old primary {NodeNames.Short(run, node)} dropped {Units.Nanos(nanos)} of acknowledged writes"
             : "Both primaries accepted writes");
     }
 

@@ -93,11 +93,7 @@ internal static class ContainerSurvey
         StoreFacts store, IReadOnlyList<NamedContainer> all, ContainerNames names, TimeProvider time)
     {
         var resolved = await Task.WhenAll(store.AttachTo.Select(names.ResolveAsync));
-        var changes = store.AttachTo.Zip(resolved, (name, addresses) => (Name: name, At: string.Join(" and ", addresses)))
-            .Where(each => each.Name != each.At).Select(each => $"{each.Name} at {each.At}").ToList();
-        store = store.WithAddresses(
-            [.. resolved.SelectMany(each => each).Distinct()],
-            changes.Count == 0 || ServiceEntry.In(all) is not null ? [] : [$"the client reaches {string.Join(", ", changes)}"]);
+        store = store.WithAddresses([.. resolved.SelectMany(each => each).Distinct()], []);
         if (store.System.Client.Kind?.Server?.Sentinels?.AddressMap is not { } setting
             || store.ClientSettings.ContainsKey(setting))
         {

@@ -43,7 +43,7 @@ public sealed class RoleNewsTests
     }
 
     [Theory]
-    [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s. The old primary db0 dropped the writes of its last 1.00 s")]
+    [InlineData(Second, "Split brain: db0 and db1 were both primary for 3.00 s. The old primary db0 dropped 1.00 s of acknowledged writes")]
     [InlineData(null, "db0 and db1 both claimed to be the primary for 3.00 s")]
     public void Two_primaries_are_an_alarm_only_if_they_did_harm(long? droppedNanos, string sentence)
     {

@@ -197,7 +197,7 @@ public sealed class AppAnswerTests
         var app = run.Summary.App!;
         Assert.InRange(app.RequestsPerSecond!.Value, least, most);
         Assert.Equal([AppOutcome.WithDatabase, AppOutcome.WithDatabase], app.Recoveries.Select(each => each.Outcome));
-        Assert.Equal(most < 20, run.Text.Contains("outages are known to", StringComparison.Ordinal));
+        Assert.Equal(most < 20, run.Text.Contains("downtime is known to", StringComparison.Ordinal));
     }
 
     [Theory]
