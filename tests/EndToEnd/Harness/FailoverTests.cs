@@ -68,16 +68,20 @@ public sealed class FailoverTests : IDisposable
     }
 
     [Theory]
-    [InlineData("config set min-replicas-to-write 9", "config set min-replicas-to-write 0", true)]
-    [InlineData("client pause 60000 write", "client unpause", false)]
+    [InlineData(
+        "config set min-replicas-to-write 9", "config set min-replicas-to-write 0", "config get min-replicas-to-write",
+        "9", true)]
+    [InlineData("client pause 60000 write", "client unpause", "info clients", "blocked_clients:[1-9]", false)]
     public async Task A_kept_connection_stays_with_a_primary_that_refuses_or_holds_its_writes(
-        string inject, string undo, bool isRefused)
+        string inject, string undo, string probe, string evidence, bool isRefused)
     {
         var description = Path.Combine(_files.Root, "fence.json");
         await File.WriteAllTextAsync(description, $$"""
             { "like": "redis", "faults": { "fence": {
               "inject": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{inject}}"],
-              "undo": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{undo}}"], "away": false } } }
+              "undo": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{undo}}"],
+              "evidence": { "command": ["sh", "-c", "redis-cli -p {{_ports[1]}} {{probe}}"], "matches": "{{evidence}}" },
+              "away": false } } }
             """, TestContext.Current.CancellationToken);
 
         var summary = await RunAsync(
