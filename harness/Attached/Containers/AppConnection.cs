@@ -15,12 +15,16 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
     /// <summary>The clause for an address that gets neither load nor login.</summary>
     public const string Outside = "is not in the project";
 
+    private const string SeedListSuffix = "+srv://";
     private const int MaxLength = 4096;
 
     public required NamedContainer Container { get; init; }
 
     /// <summary>True if neither its name nor its value shows that the variable is meant for a database.</summary>
     public bool IsGuess { get; private init; }
+
+    /// <summary>True if the address names DNS records, which list the servers.</summary>
+    private bool IsSeedList { get; init; }
 
     /// <summary>
     /// The settings that select the server or the data. Paths of certificates are those of a container.
@@ -50,6 +54,11 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
     /// <summary>Returns why the load cannot use the addresses, or null if each is a container's or virtual.</summary>
     public async Task<string?> WhyUnusableAsync(ContainerNames names)
     {
+        if (IsSeedList)
+        {
+            return Unused(Addresses[0], "is a name for SRV records");
+        }
+
         foreach (var address in Addresses.Where(each => names.At(each).Count == 0))
         {
             if (await ContainerNames.WhyNotVirtualAsync(Container, address) is { } why)
@@ -70,13 +79,13 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
 
     private static StoreUrl? UrlIn(NamedContainer container, string name, KnownServer server, ContainerNames names)
     {
-        // Reading a string with +srv would query the DNS.
-        if (container.Variable(name) is not { Length: < MaxLength } text
-            || text.Contains("+srv", StringComparison.OrdinalIgnoreCase))
+        if (container.Variable(name) is not { Length: < MaxLength } text)
         {
             return null;
         }
 
+        // Reading a string with +srv would query the DNS.
+        text = text.Replace(SeedListSuffix, "://", StringComparison.OrdinalIgnoreCase);
         if (StoreUrl.IsConnectionString(text))
         {
             // Options that the client cannot honour are dropped, unless one of them says where the string leads.
@@ -122,6 +131,7 @@ internal sealed partial record AppConnection(string Source, IReadOnlyList<string
         return new AppConnection(source, addresses, login.Password is null ? null : login)
         {
             Container = container,
+            IsSeedList = container.Variable(name)!.Contains(SeedListSuffix, StringComparison.OrdinalIgnoreCase),
             Settings = url.Settings.Where(each => kept.Contains(each.Key)).ToDictionary(),
         };
 

@@ -66,6 +66,18 @@ public sealed class ProjectChoiceTests
     }
 
     [Fact]
+    public void The_plan_says_that_it_does_not_look_up_the_SRV_records_of_an_application()
+    {
+        var web = Web("MONGO_URL=mongodb+srv://u:pw-of-prod@cluster0.example.invalid/shop");
+
+        var run = Complete(Shop, [.. RecordedContainer.Of("mongodb-arbiter"), web]);
+
+        Assert.Contains(
+            "the load does not go to cluster0.example.invalid (MONGO_URL of web), which is a name for SRV records",
+            run.Notes);
+    }
+
+    [Fact]
     public void Addresses_of_other_services_are_not_mentioned()
     {
         var web = Web($"HOST=0.0.0.0|SMTP_HOST=192.0.2.7|API_HOST={Virtual}|MAIL_HOST=example.org");
