@@ -34,7 +34,7 @@ public sealed class FaultCommandTests
                 string.Join(',', ports.Select(Ports.Loopback)), "--workload", "a", "--records", "50", "--rate", "50",
                 "--warmup", "0s", "--duration", "120s", "--max-lag", "10s", "--no-report", "--results", results.Root,
                 "--fault", "kill:n0@0s for 1s", "--fault", "slow-cpu:n1@0s for 1s", "--fault", "partition:n2@3s");
-            await harness.WaitForAsync("partition n2: no longer ready");
+            await harness.WaitForAsync($"partition {Ports.Loopback(ports[2])}: no longer ready");
             await harness.SignalAsync("INT");
 
             Assert.Equal(130, await harness.WaitAsync());

@@ -33,7 +33,7 @@ public sealed class GeneratorTests
         await KillGeneratorAsync(results.Root);
 
         Assert.Equal(4, await harness.WaitAsync());
-        Assert.Matches(@"generator \d was lost \d+\.\d s after the load began \(exit code 137", harness.Out);
+        Assert.Matches(@"Generator \d was lost \d+\.\d s after the load began \(exit code 137", harness.Out);
         Assert.Equal("valid", results.Run.ReadSummary()!.Check.Result);
     }
 
