@@ -194,14 +194,22 @@ internal static class FaultSentences
     /// <summary>Formats the longest read stall and the longest write stall, such as "reads 35 ms".</summary>
     public static IEnumerable<string> Stalls(Findings findings)
     {
-        if (findings.ReadStallNs is long read)
+        (string Kind, long? Own, long? Other)[] kinds =
+        [
+            ("reads", findings.ReadStallNs, findings.WriteStallNs),
+            ("writes", findings.WriteStallNs, findings.ReadStallNs),
+        ];
+        foreach ((string kind, long? own, long? other) in kinds)
         {
-            yield return "reads " + Units.Nanos(read);
-        }
-
-        if (findings.WriteStallNs is long write)
-        {
-            yield return "writes " + Units.Nanos(write);
+            if (own is long known)
+            {
+                yield return $"{kind} {Units.Nanos(known)}";
+            }
+            else if (findings.StallNs is long longest && longest > other)
+            {
+                // This kind missed one fault, but had the longest wait at another, which the headline gives.
+                yield return $"{kind} at least {Units.Nanos(longest)}";
+            }
         }
     }
 
