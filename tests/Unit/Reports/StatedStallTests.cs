@@ -79,14 +79,16 @@ public sealed class StatedStallTests
     [InlineData(11, true, "reads 4.00 ms, writes at least 11.0 ms")]
     [InlineData(11, false, "reads at least 11.0 ms, writes 4.00 ms")]
     [InlineData(2, true, "reads 4.00 ms")]
-    public void The_longest_wait_is_listed_even_if_its_kind_missed_another_fault(int millis, bool isWrite, string expected)
+    public void The_longest_wait_is_listed_even_if_its_kind_missed_another_fault(
+        int millis, bool isWrite, string expected)
     {
         FaultMetrics[] kills =
         [
             .. Plain.Summary.Faults.Select((kill, index) =>
             {
                 long? rare = index == 0 ? millis * Milli : null;
-                return kill with { ReadStallNs = isWrite ? 4 * Milli : rare, WriteStallNs = isWrite ? rare : 4 * Milli };
+                long? usual = 4 * Milli;
+                return kill with { ReadStallNs = isWrite ? usual : rare, WriteStallNs = isWrite ? rare : usual };
             }),
         ];
 

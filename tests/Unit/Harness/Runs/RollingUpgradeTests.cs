@@ -19,7 +19,10 @@ public sealed class RollingUpgradeTests : IDisposable
     private readonly ScratchDirectory _temporary = new();
     private readonly CancellationTokenSource _end = new();
     private readonly List<string> _phases = [];
-    private readonly RunClock _clock = new(TimeProvider.System);
+    private readonly SkippingTime _time = new();
+    private readonly RunClock _clock;
+
+    public RollingUpgradeTests() => _clock = new RunClock(_time);
 
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
@@ -66,9 +69,8 @@ public sealed class RollingUpgradeTests : IDisposable
     [Fact]
     public async Task Nobody_goes_on_when_the_measured_time_is_over()
     {
-        var nodes = new Nodes { StaysBehind = true };
-        var until = _clock.NowNanos + 200_000_000;
-        var (upgrade, _) = await UpgradeAsync(nodes, until);
+        var nodes = new Nodes { StaysBehind = true, AtLastProbe = _time.SkipMinute };
+        var (upgrade, _) = await UpgradeAsync(nodes, Minute);
 
         Assert.DoesNotContain("n1 ends", nodes.Log);
         Wording.Hold(upgrade.WhyUnfinished);
@@ -89,6 +91,16 @@ public sealed class RollingUpgradeTests : IDisposable
         await upgrade.RunAsync(executor, Cancel);
         await executor.HealAllAsync(Cancel);
         return (upgrade, tracker);
+    }
+
+    /// <summary>Lets a test end the measured time at a chosen step, however busy the machine is.</summary>
+    private sealed class SkippingTime : TimeProvider
+    {
+        private long _skipped;
+
+        public void SkipMinute() => Interlocked.Add(ref _skipped, 60 * TimestampFrequency);
+
+        public override long GetTimestamp() => base.GetTimestamp() + Interlocked.Read(ref _skipped);
     }
 
     /// <summary>Nodes that have caught up again the third time somebody asks.</summary>
@@ -112,6 +124,9 @@ public sealed class RollingUpgradeTests : IDisposable
 
         /// <summary>No node gets its share again.</summary>
         public bool StaysBehind { get; init; }
+
+        /// <summary>Runs when a restarted node would usually have caught up.</summary>
+        public Action? AtLastProbe { get; init; }
 
         public int Count => _programs.Length;
 
@@ -140,6 +155,11 @@ public sealed class RollingUpgradeTests : IDisposable
         public Task<NodeStatus?> StatusAsync(int node, CancellationToken cancel)
         {
             var asked = Interlocked.Increment(ref _asked[node]);
+            if (asked == Probes)
+            {
+                AtLastProbe?.Invoke();
+            }
+
             if (asked == Probes && !StaysBehind)
             {
                 _log.Enqueue($"n{node} holds");
