@@ -100,8 +100,8 @@ internal static class PhaseValues
             run.LongestBlindNs ?? 0,
             .. outages.Select(outage => outage.LengthNs + outage.HiddenNs),
             .. beside.Select(outage => outage.LengthNs + outage.HiddenNs),
-            .. (run.Failovers?.Completed ?? []).Select(
-                failover => (failover.WritesDownNs ?? 0) + failover.Outages.Sum(i => outages[i].HiddenNs)),
+            .. Incidents.Of(run, []).Where(each => each.IsCompletedFailover)
+                .Select(each => (each.WritesDownNs ?? 0) + each.HiddenNs),
         ];
         return LowerBound(value, possible.DefaultIfEmpty().Max(), Hidden);
     }

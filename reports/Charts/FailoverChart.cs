@@ -16,13 +16,13 @@ internal static class FailoverChart
 
     private static IEnumerable<Chart> Aligned(Findings findings)
     {
-        if (findings.Series is not { Attempts: [_, ..] attempts } || findings.Writes.IsEmpty)
+        if (findings is not { Series: not null, Failovers: [_, ..] attempts, Writes.IsEmpty: false })
         {
             yield break;
         }
 
         string cause = findings.Run.Faults is [var first, ..] ? first.Kind : "fault";
-        double last = attempts.Max(each => OutagesOf(each, findings).Select(outage => outage.EndNs)
+        double last = attempts.Max(each => each.Outages.Select(outage => outage.EndNs)
             .Append(each.TakeoverNs ?? each.StartNs).Max() - each.StartNs) / 1e9;
         double margin = Math.Clamp(last / 4, 1, 4);
         Axis time = AxisScales.Linear($"seconds since the {cause}", -margin, last + margin, wanted: 10);
@@ -31,10 +31,7 @@ internal static class FailoverChart
             [Bars([.. attempts.Take(MaxRows)], findings, time), Rates(attempts, findings, time)]);
     }
 
-    private static IEnumerable<Outage> OutagesOf(Failover failover, Findings findings) =>
-        failover.Outages.Select(i => findings.Outages[i]);
-
-    private static Panel Rates(IReadOnlyList<Failover> attempts, Findings findings, Axis time)
+    private static Panel Rates(IReadOnlyList<Incident> attempts, Findings findings, Axis time)
     {
         // A window holds few writes, so a long axis averages several.
         int windows = (int)Math.Ceiling((time.Max - time.Min) * 1e9 / WindowSeries.WindowNs / MaxPoints);
@@ -51,7 +48,7 @@ internal static class FailoverChart
             Legend = [.. lines.Select(line => new LegendEntry(line.Name!, line.Tone)).Distinct()],
         };
 
-        LineMark Line(Failover failover, int i)
+        LineMark Line(Incident failover, int i)
         {
             double start = findings.Clock.Seconds(failover.StartNs);
             double next = i + 1 < attempts.Count ? findings.Clock.Seconds(attempts[i + 1].StartNs) : double.MaxValue;
@@ -62,36 +59,34 @@ internal static class FailoverChart
                 [.. groups.Select(group => group.Average(point => point.Second) + HalfWindow - start)],
                 [.. groups.Select(group => group.Average(point => point.Rate))], areNamed ? Palette.Of(i) : Tone.Blue)
             {
-                Name = areNamed ? "failover " + Units.Count(failover.FaultId) : "one line for each failover",
+                Name = areNamed ? "failover " + Units.Count(failover.Number) : "one line for each failover",
                 Opacity = areNamed ? 0.9 : 0.4,
             };
         }
     }
 
-    private static Panel Bars(IReadOnlyList<Failover> attempts, Findings findings, Axis time)
+    private static Panel Bars(IReadOnlyList<Incident> attempts, Findings findings, Axis time)
     {
         List<Mark> marks = [new RuleMark(false, 0, Tone.Muted)];
         List<Tick> ticks = [];
-        foreach ((int i, Failover failover) in attempts.Index())
+        foreach ((int i, Incident failover) in attempts.Index())
         {
             double y = attempts.Count - i;
-            ticks.Add(new Tick(y, Units.Count(failover.FaultId)));
-            marks.AddRange(OutagesOf(failover, findings).Select(outage =>
+            ticks.Add(new Tick(y, Units.Count(failover.Number)));
+            marks.AddRange(failover.Outages.Select(outage =>
                 new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.4, y + 0.4, Tone.Vermilion)
                 {
                     Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.45,
                 }));
-            if ((failover.TakeoverNs ?? failover.LateTakeoverNs) is long takeover)
+            if (failover.TakeoverNs is long takeover)
             {
                 marks.Add(new LineMark([Since(takeover)], [y], Tone.Ink) { DotRadius = 3.5, Name = Takeovers });
             }
 
             if (failover.WritesDownNs is not null)
             {
-                string whose = findings.Run.Summary.App is null ? "" : " of the harness's writes";
-                string lost = failover.LostWrites is > 0 and long count ? $", {Units.Count(count)}{whose} lost" : "";
-                double start = OutagesOf(failover, findings).Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
-                marks.Add(new TextMark(start, y, Units.Nanos(failover.WritesDownNs) + lost, Tone.Ink, Anchor.Left)
+                double start = failover.Outages.Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
+                marks.Add(new TextMark(start, y, IncidentText.Label(failover, findings), Tone.Ink, Anchor.Left)
                 {
                     Until = time.Max,
                 });

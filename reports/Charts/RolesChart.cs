@@ -134,18 +134,14 @@ internal static class RolesChart
     private static IEnumerable<Mark> OutageLabels(List<Outage> outages, Findings findings, int row, Axis x)
     {
         // In a series only each failover's longest outage has a label, so that a brief one cannot crowd it out.
-        List<(Outage Outage, long? Lost)> labelled = findings.Series is null
-            ? [.. outages.Select(outage => (outage, (long?)null))]
-            : [.. findings.Series.Attempts.Where(each => each.Outages.Count > 0)
-                .Select(each => (findings.Outages[each.Outages[0]], each.LostWrites))];
-        foreach ((int i, (Outage outage, long? lost)) in labelled.Index())
+        List<(Outage Outage, string Text)> labelled = findings.Series is null
+            ? [.. outages.Select(outage => (outage, (outage.IsLowerBound ? "at least " : "") + Units.Nanos(outage.WriteNs)))]
+            : [.. findings.Failovers.Where(each => each.Outages.Count > 0)
+                .Select(each => (each.Outages[0], IncidentText.Label(each, findings)))];
+        foreach ((int i, (Outage outage, string text)) in labelled.Index())
         {
             double start = Math.Max(x.Min, findings.Clock.Seconds(outage.StartNs));
             double until = i + 1 < labelled.Count ? findings.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
-            string whose = findings.Run.Summary.App is null ? "" : " of the harness";
-            string bound = findings.Run.Summary.Check.IsLossExact ? "" : "at least ";
-            string text = Units.Nanos(outage.WriteNs)
-                + (lost > 0 ? $", {bound}{Units.Count(lost.Value, "write")}{whose} lost" : "");
             if (until - start >= MinLabelledShare * (x.Max - x.Min))
             {
                 yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)

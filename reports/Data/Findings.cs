@@ -25,6 +25,7 @@ internal sealed class Findings
         WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
             run.Summary, [.. run.Faults.Where(row => takesAway(row.Kind))], run.Manifest.Nodes,
             () => OperationTimes.Of(run.Windows));
+        Incidents = Results.Incidents.Of(run.Summary, run.Faults);
         Stops = OutsideStops.Of(run);
         Total = [.. Ordered(PhaseNames.Measured)];
         Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasMetrics)];
@@ -64,6 +65,13 @@ internal sealed class Findings
     /// <summary>The results of <c>--failovers</c>, or null if the run did not have that option.</summary>
     public FailoverMetrics? Series => Run.Summary.Failovers is { Planned: > 0 } series ? series : null;
 
+    public IReadOnlyList<Incident> Incidents { get; }
+
+    /// <summary>The incidents in which a primary was taken away, in a series or by a scheduled kill.</summary>
+    public IReadOnlyList<Incident> Failovers => [.. Incidents.Where(each => each.Outcome is not null)];
+
+    public IReadOnlyList<Incident> CompletedFailovers => [.. Incidents.Where(each => each.IsCompletedFailover)];
+
     public RunQuestion Question => Run.Summary switch
     {
         _ when Series is not null => RunQuestion.Failovers,
@@ -76,7 +84,7 @@ internal sealed class Findings
 
     /// <summary>The outages that the table of failovers does not show.</summary>
     public IReadOnlyList<Outage> OtherOutages =>
-        [.. Outages.Where((_, i) => Series?.Completed.Any(failover => failover.Outages.Contains(i)) != true)];
+        Series is null ? Outages : [.. Outages.Except(CompletedFailovers.SelectMany(each => each.Outages))];
 
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }

@@ -42,7 +42,7 @@ internal static class AnswerNews
             };
         }
 
-        bool wasDown = findings.Downs.Count > 0 || findings.Series is { Completed.Count: > 0 };
+        bool wasDown = findings.Downs.Count > 0 || findings is { Series: not null, CompletedFailovers.Count: > 0 };
         if (wasDown && !check.AllowsMisses && findings.LostWrites is null)
         {
             yield return new News(NewsRank.NotTested, "It is not known whether writes were lost");

@@ -20,14 +20,14 @@ internal static partial class AppNews
         string what = isDown ? "did not recover" : "recovered only in part";
         string although = last.DatabaseDownNs == 0 ? "the database had no outage"
             : $"the database was back after {DatabaseDown(last, findings)}";
-        yield return new News(NewsRank.Alarm, $"The application {what} from {Incident(last, findings)}, although {although}")
+        yield return new News(NewsRank.Alarm, $"The application {what} from {NameOf(last, findings)}, although {although}")
         {
             Title = "The application " + what,
             Next = "restart the application, and make its pool replace connections that fail",
         };
         yield return new News(NewsRank.Alarm, isDown ? $"It still {app.LastFailure}"
             : $"For {Units.WholePercent(app.FailingShare)} of the requests it still {app.LastFailure}");
-        if (findings.Series is { } series && series.Attempts.Count < series.Planned)
+        if (findings.Series is { } series && findings.Failovers.Count < series.Planned)
         {
             yield return new News(NewsRank.NotTested, "No further failover was started");
         }
@@ -67,7 +67,7 @@ internal static partial class AppNews
         string[] advice = PassedOnlyKills(app, findings) ? ["to look for a stuck pool: " + OtherFault(findings)] : [];
         return new Labelled("app", [count, .. incidents, .. advice]);
 
-        string Line(AppRecovery each) => $"{Incident(each, findings)}: down for {Down(each)}, the database for "
+        string Line(AppRecovery each) => $"{NameOf(each, findings)}: down for {Down(each)}, the database for "
             + $"{DatabaseDown(each, findings)}; came back: {Outcome(each)}";
     }
 
@@ -84,7 +84,7 @@ internal static partial class AppNews
             string some = late.Outages.All(outage => outage.IsPartial) ? "partly " : "";
             yield return new News(NewsRank.LongerOutage, late is { DatabaseDownNs: 0, FaultIds: [] }
                 ? $"The application was {some}down for {Down(late)}, although the database was not"
-                : $"The application was {some}down for {Down(late)} at {Incident(late, findings)}, but the database "
+                : $"The application was {some}down for {Down(late)} at {NameOf(late, findings)}, but the database "
                     + $"only for {DatabaseDown(late, findings)}")
             {
                 Next = "check the timeouts of the application's connection pool",
@@ -180,26 +180,26 @@ internal static partial class AppNews
 
     /// <summary>Returns true if a series gave up waiting for the application, and healed the fault.</summary>
     private static bool WasHelped(AppRecovery recovery, Findings findings) =>
-        FailoverOf(recovery, findings) is { Outcome: FailoverOutcome.TookOver } failover
-        && findings.Run.Faults.Any(fault => fault.Id == failover.FaultId && fault.Kind != "trigger"
-            && fault.HealRequestedNs is long healed
-            && recovery.Outages.Any(each => each.StartNs < healed && healed < each.EndNs));
+        findings.Series is not null && IncidentOf(recovery, findings) is
+        { Outcome: FailoverOutcome.TookOver, Fault: { Kind: not "trigger", HealRequestedNs: long healed } }
+        && recovery.Outages.Any(each => each.StartNs < healed && healed < each.EndNs);
 
-    private static Failover? FailoverOf(AppRecovery recovery, Findings findings) =>
-        findings.Series?.Attempts.FirstOrDefault(each => recovery.FaultIds.Contains(each.FaultId));
+    private static Incident IncidentOf(AppRecovery recovery, Findings findings) =>
+        findings.Incidents.First(each => each.App == recovery);
 
-    /// <summary>Returns the application's downtime, or without an outage its longest wait.</summary>
+    /// <summary>Returns the database's downtime, or without an outage its longest wait.</summary>
     private static string DatabaseDown(AppRecovery recovery, Findings findings) => Units.Nanos(
-        recovery.DatabaseDownNs > 0 ? recovery.DatabaseDownNs : FailoverOf(recovery, findings)?.WritesDownNs ?? 0);
+        recovery.DatabaseDownNs > 0 ? recovery.DatabaseDownNs : IncidentOf(recovery, findings).WritesDownNs ?? 0);
 
-    private static string Incident(AppRecovery recovery, Findings findings)
+    private static string NameOf(AppRecovery recovery, Findings findings)
     {
-        if (FailoverOf(recovery, findings) is { } failover)
+        Incident incident = IncidentOf(recovery, findings);
+        if (findings.Series is not null && incident.Outcome is { } outcome)
         {
-            return (failover.Outcome == FailoverOutcome.Restarted ? "restart " : "failover ") + Units.Count(failover.FaultId);
+            return (outcome == FailoverOutcome.Restarted ? "restart " : "failover ") + Units.Count(incident.Number);
         }
 
-        string kind = findings.Run.Faults.FirstOrDefault(fault => recovery.FaultIds.Contains(fault.Id))?.Kind ?? "outage";
+        string kind = incident.Faults is [var first, ..] ? first.Kind : "outage";
         return $"the {kind} at {Units.Seconds(findings.Clock.Seconds(recovery.StartNs))}";
     }
 

@@ -11,12 +11,12 @@ internal static class FailoverNews
     /// <summary>Gives the result of <c>--failovers</c>.</summary>
     public static IEnumerable<News> OfSeries(Findings findings)
     {
-        if (findings.Series is not { Completed: [_, ..] completed } series)
+        if (findings is not { Series: { } series, CompletedFailovers: [_, ..] completed })
         {
             yield break;
         }
 
-        string fault = findings.Run.Faults.FirstOrDefault(row => row.Id == completed[0].FaultId)?.Kind ?? "kill";
+        string fault = completed[0].Fault?.Kind ?? "kill";
         string by = fault is "partition" or "pause" or "delete" ? " by " + fault : "";
         int restarts = completed.Count(each => each.Outcome == FailoverOutcome.Restarted);
         string subject = completed switch
@@ -28,10 +28,10 @@ internal static class FailoverNews
             [var only] => $"1 failover{by}: {Takeover(only, findings.Run)}, and",
             _ => Units.Count(completed.Count, "failover") + by + ":",
         };
-        Outage[] outages = [.. completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
+        Outage[] outages = [.. completed.SelectMany(each => each.Outages)];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
-        string verb = outages.All(outage => outage.IsStall) ? "waited" : "were down";
-        string bound = outages.Any(outage => outage.IsLowerBound) ? "at least " : "";
+        string verb = completed.All(each => each.IsStall) ? "waited" : "were down";
+        string bound = completed.Any(each => each.IsLowerBound) ? "at least " : "";
         string worst = bound + Units.Nanos(series.WorstWritesDownNs);
         string lengths = completed.Count == 1 ? worst
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
@@ -51,12 +51,12 @@ internal static class FailoverNews
     /// <summary>Names the successors of primaries that a schedule killed, or says that there was none.</summary>
     public static IEnumerable<News> OfKills(Findings findings)
     {
-        if (findings.Run.Summary.Failovers is not { Planned: 0, Attempts: var attempts } kills)
+        if (findings is not { Series: null, Failovers: var attempts })
         {
             yield break;
         }
 
-        if (kills.Completed is [_, ..] completed)
+        if (findings.CompletedFailovers is [_, ..] completed)
         {
             string successors = Names(completed.Select(each => each.Successor!), findings.Run);
             yield return new News(NewsRank.Aftermath, completed is [var only]
@@ -64,9 +64,9 @@ internal static class FailoverNews
                 : $"In {Units.Count(completed.Count, "failover")}, {successors} took over");
         }
 
-        List<Failover> vain = [.. attempts.Except(kills.Completed)];
+        List<Incident> vain = [.. attempts.Where(each => !each.IsCompletedFailover)];
         Manifest manifest = findings.Run.Manifest;
-        string[] unasked = [.. vain.SelectMany(each => each.Unasked ?? [])];
+        string[] unasked = [.. vain.SelectMany(each => each.Unasked)];
         if (vain.Count > 0 && manifest.Nodes == 1 && (manifest.Attached?.Members > 1 || unasked.Length > 0))
         {
             yield return new News(
@@ -96,7 +96,7 @@ internal static class FailoverNews
     /// <summary>Returns a clause that says which failovers lost the writes, or null if that is not known.</summary>
     public static string? PlaceOfLosses(Findings findings)
     {
-        if (findings.Series is not { Attempts: [{ LostWrites: not null }, ..] attempts })
+        if (findings is not { Series: not null, Failovers: [{ LostWrites: not null }, ..] attempts })
         {
             return null;
         }
@@ -119,7 +119,7 @@ internal static class FailoverNews
         };
     }
 
-    private static string Takeover(Failover failover, RunData run) =>
+    private static string Takeover(Incident failover, RunData run) =>
         $"{NodeNames.Short(run, failover.Successor!)} took over from {NodeNames.Short(run, failover.Primary)}";
 
     public static string Names(IEnumerable<string> nodes, RunData run)

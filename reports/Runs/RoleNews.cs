@@ -16,10 +16,10 @@ internal static class RoleNews
     {
         RunData run = findings.Run;
         IEnumerable<News> late =
-            from failover in run.Summary.Failovers?.Attempts ?? []
-            where failover.LateSuccessor is not null
-            let delay = Units.Nanos(failover.LateTakeoverNs - failover.StartNs)
-            select new News(NewsRank.Outage, $"{FailoverNews.Names([failover.LateSuccessor!], run)} took over late, after {delay}");
+            from failover in findings.Failovers
+            where failover.IsLate
+            let delay = Units.Nanos(failover.TakeoverNs - failover.StartNs)
+            select new News(NewsRank.Outage, $"{FailoverNews.Names([failover.Successor!], run)} took over late, after {delay}");
         IEnumerable<News> left = run.Summary.FinalState is { } state ? LeftBehind(state, run) : [];
         return [.. left, .. SplitBrains(run), .. late.Take(1), .. Rivals(run)];
     }

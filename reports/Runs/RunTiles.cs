@@ -12,7 +12,7 @@ internal static class RunTiles
         {
             RunQuestion.Failovers =>
             [
-                .. WritesDown(findings), .. AppNews.Tiles(findings.Run.Summary), lost, .. Rejoin(findings.Series!),
+                .. WritesDown(findings), .. AppNews.Tiles(findings.Run.Summary), lost, .. Rejoin(findings),
                 .. OfWorkload(findings), .. Tails(findings),
             ],
             RunQuestion.Capacity => [.. Capacity(findings), .. Recovery(findings), lost],
@@ -35,20 +35,21 @@ internal static class RunTiles
         FailoverMetrics series = findings.Series!;
         if (series.WorstWritesDownNs is long worst)
         {
-            Outage[] outages = [.. series.Completed.SelectMany(each => each.Outages).Select(i => findings.Outages[i])];
-            string name = outages.All(outage => outage.IsStall) ? "longest wait" : "downtime";
-            string bound = outages.Any(outage => outage.IsLowerBound) ? "at least " : "";
-            string context = series.Completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
+            IReadOnlyList<Incident> completed = findings.CompletedFailovers;
+            string name = completed.All(each => each.IsStall) ? "longest wait" : "downtime";
+            string bound = completed.Any(each => each.IsLowerBound) ? "at least " : "";
+            string context = completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
             yield return new KeyTile(name, Units.Nanos(series.MedianWritesDownNs), context);
         }
     }
 
-    private static IEnumerable<KeyTile> Rejoin(FailoverMetrics series)
+    private static IEnumerable<KeyTile> Rejoin(Findings findings)
     {
-        int count = series.Completed.Count;
-        if (series.Completed.Max(each => each.RejoinedNs - each.StartNs) is long rejoined)
+        IReadOnlyList<Incident> completed = findings.CompletedFailovers;
+        int count = completed.Count;
+        if (completed.Max(each => each.RejoinedNs - each.StartNs) is long rejoined)
         {
-            int complete = series.Completed.Count(each => each.RejoinedNs is not null);
+            int complete = completed.Count(each => each.RejoinedNs is not null);
             string times = complete == count ? "" : $"; only {Units.Count(complete)} of {Units.Count(count)} did";
             yield return new KeyTile("rejoined after", Units.Nanos(rejoined), count > 1 ? "at worst" + times : "");
         }

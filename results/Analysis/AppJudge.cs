@@ -10,7 +10,7 @@ public static class AppJudge
     /// <param name="stalls">See <see cref="AppLog"/>.</param>
     /// <param name="plansFaults">True if the run was meant to have faults, even if it made none.</param>
     public static AppMetrics Of(
-        string request, IReadOnlyList<AppCall> calls, int rate, long endNanos, IReadOnlyList<FaultTimes> faults,
+        string request, IReadOnlyList<AppCall> calls, int rate, long endNanos, IReadOnlyList<AppliedFault> faults,
         IReadOnlyList<Outage> database, bool plansFaults, List<Period>? stalls = null)
     {
         List<long> starts = [.. faults.Select(fault => fault.StartNs)];
@@ -18,7 +18,7 @@ public static class AppJudge
             .Append(endNanos).Min();
         var log = new AppLog(calls, calmUntil, endNanos, rate, stalls);
         var own = OutagesOf(log, database, [.. starts, .. database.Select(outage => outage.StartNs)]);
-        var incidents = Incident.Group(faults, database, own, log.SlowNanos)
+        var incidents = Incidents.Group(faults, database, own, log.SlowNanos)
             .Where(each => each.Faults.Count + each.AppOutages.Count > 0 || each.Outages.Any(one => !one.IsStall));
 
         var health = log.Health;
@@ -98,7 +98,8 @@ public static class AppJudge
     /// <param name="health">The application's state at the end, or null if its outages had ended by then.</param>
     private static AppRecovery Describe(Incident incident, AppLog log, List<Period> gaps, AppHealth? health)
     {
-        var (_, faults, database, outages) = incident;
+        var (_, faults, database) = incident;
+        var outages = incident.AppOutages;
         var down = outages.Sum(outage => outage.EndNs - outage.StartNs);
         var databaseDown = database.Sum(outage => outage.WriteNs > 0 ? outage.WriteTotalNs : outage.LengthNs);
         var times = database.Select(Period.Of).Concat(outages.Select(each => new Period(each.StartNs, each.EndNs)));

@@ -1,82 +1,87 @@
 namespace Testbed.Results;
 
-/// <summary>The times of a fault that took effect.</summary>
+/// <summary>A fault that took effect.</summary>
 /// <param name="HealedNs">Null if the fault was never healed.</param>
 /// <param name="RejoinedNs">The time at which the cluster was complete again, if the run waited for that.</param>
-public sealed record FaultTimes(int Id, long StartNs, long? HealedNs, long? RejoinedNs)
+public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? RejoinedNs)
 {
+    public string Kind { get; init; } = "";
+
+    public long? HealRequestedNs { get; init; }
+
     /// <summary>The fault's time, until the cluster was complete again.</summary>
     public Period Time => new(StartNs, Math.Max(HealedNs ?? long.MaxValue / 2, RejoinedNs ?? 0));
 
-    public static List<FaultTimes> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
+    public static List<AppliedFault> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
     [
         .. from row in rows
            where row.AppliedNs is not null
            let rejoined = failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
-           select new FaultTimes(row.Id, row.AppliedNs!.Value, row.HealedNs, rejoined),
+           select new AppliedFault(row.Id, row.AppliedNs!.Value, row.HealedNs, rejoined)
+           {
+               Kind = row.Kind, HealRequestedNs = row.HealRequestedNs,
+           },
     ];
 }
 
 /// <summary>
-/// Faults that overlap, with the outages that follow them. An outage far from any fault is an incident of its own.
+/// What followed from a fault, or from faults that overlap: the outages, the successor and the losses. An outage far
+/// from any fault is an incident of its own. <see cref="Incidents"/> builds them.
 /// </summary>
-public sealed record Incident(
-    long StartNs, IReadOnlyList<FaultTimes> Faults, IReadOnlyList<Outage> Outages, IReadOnlyList<AppOutage> AppOutages)
+/// <param name="Outages">The database's outages. A failover has those of writes, longest first.</param>
+public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, IReadOnlyList<Outage> Outages)
 {
     /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
     public const long AfterHealNanos = 5_000_000_000;
 
-    /// <summary>
-    /// Groups faults and outages. A fault begins a new incident unless something is still down, and an outage does so
-    /// if all has been calm for a while.
-    /// </summary>
-    /// <param name="leadNanos">An outage may begin this long before its fault, with a request in flight.</param>
-    public static List<Incident> Group(
-        IEnumerable<FaultTimes> faults, IEnumerable<Outage> outages, IEnumerable<AppOutage> ofApp, long leadNanos)
-    {
-        IEnumerable<Part> parts =
-        [
-            .. faults.Select(fault => new Part(fault.Time, fault)),
-            .. outages.Select(outage => new Part(Period.Of(outage), outage)),
-            .. ofApp.Select(outage => new Part(new Period(outage.StartNs, outage.EndNs), outage)),
-        ];
-        List<List<Part>> groups = [];
-        foreach (var next in parts.OrderBy(part => part.Time.From + (part.Item is FaultTimes ? 0 : leadNanos)))
-        {
-            var margin = next.Item is FaultTimes ? 0 : AfterHealNanos;
-            if (groups is [.., var last] && last.Exists(part => part.Time.Until + margin >= next.Time.From))
-            {
-                last.Add(next);
-            }
-            else
-            {
-                groups.Add([next]);
-            }
-        }
+    public IReadOnlyList<AppOutage> AppOutages { get; init; } = [];
 
-        return groups.ConvertAll(group => new Incident(
-            group[0].Time.From, ItemsOf<FaultTimes>(group), ItemsOf<Outage>(group), ItemsOf<AppOutage>(group)));
+    /// <summary>How the application of <c>--app</c> fared. Null without one.</summary>
+    public AppRecovery? App { get; init; }
 
-        static List<T> ItemsOf<T>(List<Part> group) => [.. group.Select(part => part.Item).OfType<T>()];
-    }
+    /// <summary>The fault that took a primary away, or else the first one.</summary>
+    public AppliedFault? Fault => Faults.FirstOrDefault(fault => Failover is null || fault.Id == Failover.FaultId);
 
-    /// <summary>Gives each outage the faults that may have caused it.</summary>
-    public static List<Outage> Attribute(IEnumerable<Outage> outages, IReadOnlyList<FaultTimes> faults) =>
-        [.. outages.Select(outage => outage with { FaultIds = CausesOf(Period.Of(outage), faults) })];
+    /// <summary>The number of the failover in its series.</summary>
+    public int Number => Failover?.FaultId ?? 0;
 
-    /// <summary>
-    /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed
-    /// last, provided that this was shortly before or that its node had not rejoined yet.
-    /// </summary>
-    private static int[] CausesOf(Period outage, IReadOnlyList<FaultTimes> faults)
-    {
-        var near = faults.Where(fault => fault.StartNs < outage.Until)
-            .Where(fault => !(fault.HealedNs + AfterHealNanos < outage.From) || outage.From < fault.RejoinedNs)
-            .ToList();
-        var active = near.FindAll(fault => !(fault.HealedNs < outage.From));
-        var causes = active.Count > 0 ? active : near.OrderBy(fault => fault.HealedNs).TakeLast(1);
-        return [.. causes.Select(fault => fault.Id)];
-    }
+    /// <summary>Null if no primary was taken away.</summary>
+    public FailoverOutcome? Outcome => Failover?.Outcome;
 
-    private sealed record Part(Period Time, object Item);
+    public bool IsCompletedFailover => Failover is { IsCompleted: true };
+
+    public string Primary => Failover?.Primary ?? "";
+
+    /// <summary>The node that took over, even if it did so late.</summary>
+    public string? Successor => Failover?.Successor ?? Failover?.LateSuccessor;
+
+    /// <summary>The time at which a probe first saw the successor.</summary>
+    public long? TakeoverNs => Failover?.TakeoverNs ?? Failover?.LateTakeoverNs;
+
+    /// <summary>True if the successor came only after the wait had expired, or the old primary had returned.</summary>
+    public bool IsLate => Failover?.LateSuccessor is not null;
+
+    /// <summary>If no successor was seen in time, the nodes that could not be asked.</summary>
+    public IReadOnlyList<string> Unasked => Failover?.Unasked ?? [];
+
+    /// <inheritdoc cref="Failover.RejoinedNs"/>
+    public long? RejoinedNs => Failover?.RejoinedNs;
+
+    /// <inheritdoc cref="Failover.WritesDownNs"/>
+    public long? WritesDownNs => Failover?.WritesDownNs;
+
+    /// <inheritdoc cref="Failover.LostWrites"/>
+    public long? LostWrites => Failover?.LostWrites;
+
+    /// <summary>True if the run did not see all of its outages.</summary>
+    public bool IsLowerBound => Outages.Any(outage => outage.IsLowerBound);
+
+    /// <summary>How much longer its outages may have been while the harness or its relay paused.</summary>
+    public long HiddenNs => Outages.Sum(outage => outage.HiddenNs);
+
+    /// <summary>True if no request failed, so that its downtime is only a wait.</summary>
+    public bool IsStall => Outages.All(outage => outage.IsStall);
+
+    /// <summary>The form in which a failover is stored.</summary>
+    internal Failover? Failover { get; init; }
 }

@@ -23,8 +23,7 @@ public enum FailoverOutcome
 public sealed record FailoverMetrics(int Planned, IReadOnlyList<Failover> Attempts)
 {
     [JsonIgnore]
-    public IReadOnlyList<Failover> Completed =>
-        [.. Attempts.Where(each => each.Outcome != FailoverOutcome.NobodyTookOver)];
+    public IReadOnlyList<Failover> Completed => [.. Attempts.Where(each => each.IsCompleted)];
 
     /// <summary>The median of the completed failovers' <see cref="Failover.WritesDownNs"/>.</summary>
     public long? MedianWritesDownNs
@@ -39,13 +38,19 @@ public sealed record FailoverMetrics(int Planned, IReadOnlyList<Failover> Attemp
     public long? WorstWritesDownNs => Completed.Max(each => each.WritesDownNs);
 }
 
-/// <summary>One attempt to replace a primary. Times are in ns since the start of the run.</summary>
+/// <summary>
+/// One attempt to replace a primary, as it is stored. Reports read it as an <see cref="Incident"/>. Times are in ns
+/// since the start of the run.
+/// </summary>
 /// <param name="Primary">A node such as <c>n0</c>, or the name that a server behind one address gives itself.</param>
 /// <param name="StartNs">The time of the fault, or at which the trigger command was started.</param>
 public sealed record Failover(int FaultId, string Primary, long StartNs, FailoverOutcome Outcome)
 {
     /// <summary>Stands in <see cref="Unasked"/> for the members whose addresses the run does not have.</summary>
     public const string OtherMembers = "other members";
+
+    [JsonIgnore]
+    public bool IsCompleted => Outcome != FailoverOutcome.NobodyTookOver;
 
     public string? Successor { get; init; }
 

@@ -51,7 +51,7 @@ internal sealed class FailoverSeries(
 
     /// <summary>Omits an attempt that was interrupted while it still waited for a successor.</summary>
     public IReadOnlyList<Failover> Attempts =>
-        [.. _attempts.Values.Where(each => each.Outcome != FailoverOutcome.NobodyTookOver || _failure is not null)];
+        [.. _attempts.Values.Where(each => each.IsCompleted || _failure is not null)];
 
     /// <summary>True if the series stopped for the application, which has causes of its own.</summary>
     private bool IsAppGivenUp => app is { IsGivenUp: true };

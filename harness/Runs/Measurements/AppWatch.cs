@@ -168,7 +168,7 @@ internal sealed class AppWatch : IAsyncDisposable
         }
 
         var rows = (found.FaultRows ?? []).Where(row => row.AppliedNs < end);
-        var faults = FaultTimes.AllOf(rows, found.Failovers);
+        var faults = AppliedFault.AllOf(rows, found.Failovers);
         var request = _plan.Script.Describe(_plan.Script.Probe);
         var all = _prober.Calls();
         var neverStored = _readBack?.NeverStored(_prober.SpotChecks()) ?? [];

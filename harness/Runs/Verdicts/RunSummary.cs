@@ -43,7 +43,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         var cpus = IsSideBySide ? null : found.Cpus;
         var conditions = metrics.Conditions(found.MeasuredFromNanos, cpus?.Disturbance);
         var splits = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk);
-        var (faults, recoveries) = Incidents(directory, disk, found, conditions, splits ?? []);
+        var (faults, recoveries) = FaultsAndRecoveries(directory, disk, found, conditions, splits ?? []);
         List<SpikeMetrics> spikes = [.. recoveries.Where(each => each.FaultId is null).Select(each => each.ToSpike())];
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
@@ -85,7 +85,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Causes = judged.Causes,
             MeasuredNs = metrics.MeasuredNs,
             Downtime = metrics.Downtime,
-            Outages = Incident.Attribute(metrics.Outages, FaultTimes.AllOf(rows, found.Failovers)),
+            Outages = Incidents.Attribute(metrics.Outages, AppliedFault.AllOf(rows, found.Failovers)),
             OutsideOutages = outsideOutages,
             Phases = metrics.Phases,
             Operations = metrics.Operations,
@@ -196,7 +196,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ? disk.Try(() => KeyOutages.Longest(history.Operations, Math.Max(first, from), from + metrics.MeasuredNs))
             : null;
 
-    private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Incidents(
+    private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) FaultsAndRecoveries(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions,
         IReadOnlyList<SplitBrain> splits)
     {

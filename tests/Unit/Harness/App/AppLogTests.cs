@@ -39,7 +39,7 @@ public sealed class AppLogTests
         const long Second = 1000 * Milli;
         var calls = Enumerable.Range(0, 600).Select(i => new AppCall(
             i * IntervalNanos, 5 * Milli, i is >= 200 and < 320 ? AppReply.Failed : AppReply.Ok));
-        FaultTimes fault = new(1, 10 * Second, 16 * Second, RejoinedNs: null);
+        AppliedFault fault = new(1, 10 * Second, 16 * Second, RejoinedNs: null);
         List<Period> stalls = [new(fromMillis * Milli, untilMillis * Milli)];
 
         var app = AppJudge.Of("GET /", [.. calls], 20, 30 * Second, [fault], [], plansFaults: true, stalls);

@@ -342,6 +342,26 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
+    [InlineData(0, true, "")]
+    [InlineData(7, true, "at least ")]
+    [InlineData(0, false, "at least ")]
+    public void The_table_and_both_charts_give_a_failover_the_same_length_and_bound(
+        int hidden, bool hasEnded, string bound)
+    {
+        var run = Run("--failovers=1").Run;
+        var outage = run.Summary.Outages![0] with { HiddenNs = hidden * Second, HasEnded = hasEnded };
+        outage = outage with { MinLengthNs = outage.LengthNs, MaxLengthNs = outage.LengthNs };
+        run = run with { Summary = run.Summary with { Outages = [outage] } };
+        var length = bound + Units.Nanos(outage.WriteNs);
+
+        var labels = FailoverChart.Build(new Findings(run)).SelectMany(chart => chart.Panels)
+            .SelectMany(panel => panel.Marks.OfType<TextMark>());
+
+        Assert.Equal(2, labels.Count(label => label.Text == length));
+        Assert.Matches($@"\n1 +n0 +n1 +{length} ", SummaryForms.ForScreen(run, 100));
+    }
+
+    [Theory]
     [InlineData(0.4)]
     [InlineData(3)]
     public void An_outage_in_two_pieces_has_their_sum_in_the_first_line_the_table_and_the_threshold(double between)

@@ -1,0 +1,91 @@
+namespace Testbed.Results;
+
+/// <summary>Relates faults, outages and failovers to each other.</summary>
+public static class Incidents
+{
+    /// <summary>Reads a run's incidents: its failovers, and then whatever else its application went through.</summary>
+    public static List<Incident> Of(Summary run, IEnumerable<FaultRow> rows)
+    {
+        var failovers = run.Failovers?.Attempts ?? [];
+        var faults = AppliedFault.AllOf(rows, failovers);
+        var outages = run.Outages ?? [];
+        var others = (run.App?.Recoveries ?? [])
+            .Where(app => !failovers.Any(failover => app.FaultIds.Contains(failover.FaultId)));
+        return [.. failovers.Select(OfFailover), .. others.Select(OfApp)];
+
+        Incident OfFailover(Failover failover)
+        {
+            var app = run.App?.RecoveryFrom(failover.FaultId);
+            var own = Among(app?.FaultIds ?? [failover.FaultId]);
+            return new Incident(failover.StartNs, own, [.. failover.Outages.Select(index => outages[index])])
+            {
+                Failover = failover, App = app, AppOutages = app?.Outages ?? [],
+            };
+        }
+
+        Incident OfApp(AppRecovery app)
+        {
+            var own = outages.Where(outage => outage.FaultIds.Intersect(app.FaultIds).Any());
+            return new Incident(app.StartNs, Among(app.FaultIds), [.. own]) { App = app, AppOutages = app.Outages };
+        }
+
+        List<AppliedFault> Among(IReadOnlyList<int> ids) => faults.FindAll(fault => ids.Contains(fault.Id));
+    }
+
+    /// <summary>
+    /// Groups faults and outages. A fault begins a new incident unless something is still down, and an outage does so
+    /// if all has been calm for a while.
+    /// </summary>
+    /// <param name="leadNanos">An outage may begin this long before its fault, with a request in flight.</param>
+    public static List<Incident> Group(
+        IEnumerable<AppliedFault> faults, IEnumerable<Outage> outages, IEnumerable<AppOutage> ofApp, long leadNanos)
+    {
+        IEnumerable<Part> parts =
+        [
+            .. faults.Select(fault => new Part(fault.Time, fault)),
+            .. outages.Select(outage => new Part(Period.Of(outage), outage)),
+            .. ofApp.Select(outage => new Part(new Period(outage.StartNs, outage.EndNs), outage)),
+        ];
+        List<List<Part>> groups = [];
+        foreach (var next in parts.OrderBy(part => part.Time.From + (part.Item is AppliedFault ? 0 : leadNanos)))
+        {
+            var margin = next.Item is AppliedFault ? 0 : Incident.AfterHealNanos;
+            if (groups is [.., var last] && last.Exists(part => part.Time.Until + margin >= next.Time.From))
+            {
+                last.Add(next);
+            }
+            else
+            {
+                groups.Add([next]);
+            }
+        }
+
+        return groups.ConvertAll(group =>
+            new Incident(group[0].Time.From, ItemsOf<AppliedFault>(group), ItemsOf<Outage>(group))
+            {
+                AppOutages = ItemsOf<AppOutage>(group),
+            });
+
+        static List<T> ItemsOf<T>(List<Part> group) => [.. group.Select(part => part.Item).OfType<T>()];
+    }
+
+    /// <summary>Gives each outage the faults that may have caused it.</summary>
+    public static List<Outage> Attribute(IEnumerable<Outage> outages, IReadOnlyList<AppliedFault> faults) =>
+        [.. outages.Select(outage => outage with { FaultIds = CausesOf(Period.Of(outage), faults) })];
+
+    /// <summary>
+    /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed
+    /// last, provided that this was shortly before or that its node had not rejoined yet.
+    /// </summary>
+    private static int[] CausesOf(Period outage, IReadOnlyList<AppliedFault> faults)
+    {
+        var near = faults.Where(fault => fault.StartNs < outage.Until)
+            .Where(fault => !(fault.HealedNs + Incident.AfterHealNanos < outage.From) || outage.From < fault.RejoinedNs)
+            .ToList();
+        var active = near.FindAll(fault => !(fault.HealedNs < outage.From));
+        var causes = active.Count > 0 ? active : near.OrderBy(fault => fault.HealedNs).TakeLast(1);
+        return [.. causes.Select(fault => fault.Id)];
+    }
+
+    private sealed record Part(Period Time, object Item);
+}
