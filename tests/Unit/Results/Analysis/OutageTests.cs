@@ -19,9 +19,10 @@ public sealed class OutageTests
 
     private IReadOnlyList<Outage> Outages => _meter.Outages(new Period(0, End * Ms));
 
+    /// <summary>Three requests, which are 5 ms apart, wait 100 ms only in an outage of at least 115 ms.</summary>
     [Fact]
     public void The_length_depends_neither_on_the_timeout_nor_on_whether_requests_wait_fail_or_are_dropped() =>
-        Gen.Select(Gen.Int[2000, 9000], Gen.Int[110, 6000], Gen.Int[200, 9000], Gen.Int[0, 2])
+        Gen.Select(Gen.Int[2000, 9000], Gen.Int[115, 6000], Gen.Int[200, 9000], Gen.Int[0, 2])
             .Sample((from, length, timeout, manner) =>
             {
                 var run = new OutageTests();
