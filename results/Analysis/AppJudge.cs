@@ -69,7 +69,10 @@ public static class AppJudge
         var down = Period.Union(database.Select(Period.Of));
         var found = log.Outages()
             .Where(each => !each.IsStall || each.LengthNs >= log.SlowNanos || Period.Of(each).Among(down).Any())
-            .Select(each => new AppOutage(each.StartNs, each.EndNs, each.IsPartial)).ToList();
+            .Select(each => new AppOutage(each.StartNs, each.EndNs, each.IsPartial)
+            {
+                IsPartlyHidden = each.HiddenNs > 0,
+            }).ToList();
         if (log.Health is AppHealth.Partial or AppHealth.Down)
         {
             var since = Math.Min(causeStarts.Append(log.FailingSince()).Max(), log.Within.Until);
@@ -84,7 +87,10 @@ public static class AppJudge
             var reach = next.IsPartial && !isFresh ? ServiceRules.RecoveryNanos - LaterNanos : 0;
             if (joined is [.., var last] && next.StartNs <= last.EndNs + reach)
             {
-                joined[^1] = new(last.StartNs, Math.Max(last.EndNs, next.EndNs), last.IsPartial || next.IsPartial);
+                joined[^1] = new(last.StartNs, Math.Max(last.EndNs, next.EndNs), last.IsPartial || next.IsPartial)
+                {
+                    IsPartlyHidden = last.IsPartlyHidden || next.IsPartlyHidden,
+                };
             }
             else
             {
@@ -103,7 +109,8 @@ public static class AppJudge
         var down = outages.Sum(outage => outage.EndNs - outage.StartNs);
         var databaseDown = database.Sum(outage => outage.WriteNs > 0 ? outage.WriteTotalNs : outage.LengthNs);
         var times = database.Select(Period.Of).Concat(outages.Select(each => new Period(each.StartNs, each.EndNs)));
-        var wasSeen = database.All(outage => outage.HasEnded) && !times.Any(IsUnseen);
+        var wasSeen = database.All(outage => outage.HasEnded) && !times.Any(IsUnseen)
+            && !outages.Any(outage => outage.IsPartlyHidden);
         var outcome = health switch
         {
             AppHealth.Down => AppOutcome.NotBack,

@@ -25,8 +25,8 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 }
 
 /// <summary>
-/// What followed from a fault, or from faults that overlap: the outages, the successor and the losses. An outage far
-/// from any fault is an incident of its own. <see cref="Incidents"/> builds them.
+/// What followed from a fault, or from faults that overlap: the outages, the successor and the losses.
+/// <see cref="Incidents"/> builds them.
 /// </summary>
 /// <param name="Outages">The database's outages. A failover has those of writes, longest first.</param>
 public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, IReadOnlyList<Outage> Outages)
@@ -34,13 +34,11 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
     public const long AfterHealNanos = 5_000_000_000;
 
-    public IReadOnlyList<AppOutage> AppOutages { get; init; } = [];
-
     /// <summary>How the application of <c>--app</c> fared. Null without one.</summary>
     public AppRecovery? App { get; init; }
 
-    /// <summary>The fault that took a primary away, or else the first one.</summary>
-    public AppliedFault? Fault => Faults.FirstOrDefault(fault => Failover is null || fault.Id == Failover.FaultId);
+    /// <summary>The fault that took a primary away.</summary>
+    public AppliedFault? Fault => Faults.FirstOrDefault(fault => fault.Id == Failover?.FaultId);
 
     /// <summary>The number of the failover in its series.</summary>
     public int Number => Failover?.FaultId ?? 0;
@@ -81,6 +79,9 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
 
     /// <summary>True if no request failed, so that its downtime is only a wait.</summary>
     public bool IsStall => Outages.All(outage => outage.IsStall);
+
+    /// <summary>The application's outages, from which <see cref="AppJudge"/> computes <see cref="App"/>.</summary>
+    internal IReadOnlyList<AppOutage> AppOutages { get; init; } = [];
 
     /// <summary>The form in which a failover is stored.</summary>
     internal Failover? Failover { get; init; }

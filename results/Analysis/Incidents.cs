@@ -9,9 +9,9 @@ public static class Incidents
         var failovers = run.Failovers?.Attempts ?? [];
         var faults = AppliedFault.AllOf(rows, failovers);
         var outages = run.Outages ?? [];
-        var others = (run.App?.Recoveries ?? [])
-            .Where(app => !failovers.Any(failover => app.FaultIds.Contains(failover.FaultId)));
-        return [.. failovers.Select(OfFailover), .. others.Select(OfApp)];
+        List<Incident> ofFailovers = [.. failovers.Select(OfFailover)];
+        var others = (run.App?.Recoveries ?? []).Where(app => !ofFailovers.Exists(each => each.App == app));
+        return [.. ofFailovers, .. others.Select(OfApp)];
 
         Incident OfFailover(Failover failover)
         {
@@ -19,14 +19,14 @@ public static class Incidents
             var own = Among(app?.FaultIds ?? [failover.FaultId]);
             return new Incident(failover.StartNs, own, [.. failover.Outages.Select(index => outages[index])])
             {
-                Failover = failover, App = app, AppOutages = app?.Outages ?? [],
+                Failover = failover, App = app,
             };
         }
 
         Incident OfApp(AppRecovery app)
         {
             var own = outages.Where(outage => outage.FaultIds.Intersect(app.FaultIds).Any());
-            return new Incident(app.StartNs, Among(app.FaultIds), [.. own]) { App = app, AppOutages = app.Outages };
+            return new Incident(app.StartNs, Among(app.FaultIds), [.. own]) { App = app };
         }
 
         List<AppliedFault> Among(IReadOnlyList<int> ids) => faults.FindAll(fault => ids.Contains(fault.Id));

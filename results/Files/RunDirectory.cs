@@ -218,8 +218,17 @@ public sealed class RunDirectory
     /// <summary>
     /// Reads summary.json. Returns null if it was never written, for example because the harness was killed.
     /// </summary>
-    public Summary? ReadSummary() =>
-        ResultsJson.Read(SummaryPath, ResultsJson.Default.Summary, "testbed.summary/1");
+    public Summary? ReadSummary()
+    {
+        var summary = ResultsJson.Read(SummaryPath, ResultsJson.Default.Summary, "testbed.summary/1");
+        var positions = (summary?.Failovers?.Attempts ?? []).SelectMany(failover => failover.Outages);
+        if (positions.Any(position => summary!.Outages?.ElementAtOrDefault(position) is null))
+        {
+            throw new ResultsException($"{SummaryPath} is malformed: a failover names an outage that it lacks.");
+        }
+
+        return summary;
+    }
 
     /// <summary>Reads checks/verdict.json; null when the history was not checked.</summary>
     public VerdictFile? ReadVerdict() =>

@@ -96,7 +96,11 @@ public sealed record AppRecovery(
 }
 
 /// <param name="IsPartial">True if other requests succeeded meanwhile.</param>
-public sealed record AppOutage(long StartNs, long EndNs, bool IsPartial);
+public sealed record AppOutage(long StartNs, long EndNs, bool IsPartial)
+{
+    /// <summary>True if the harness or its relay paused at one end. Only the judge knows it.</summary>
+    internal bool IsPartlyHidden { get; init; }
+}
 
 /// <summary>The result of reading back every write that the application acknowledged.</summary>
 /// <param name="Status">The HTTP status with which it usually acknowledged them.</param>

@@ -47,4 +47,24 @@ public sealed class AppLogTests
         var recovery = Assert.Single(app.Recoveries);
         Assert.Equal((seconds, outcome), (Math.Round(recovery.DownNs / 1e9), recovery.Outcome));
     }
+
+    /// <summary>The requests that are sent from second 10 to second 12 fail.</summary>
+    [Theory]
+    [InlineData(9_900, 10_700)]
+    [InlineData(11_400, 12_100)]
+    public void A_brief_stall_of_the_relay_that_shortens_an_outage_makes_it_a_lower_bound(
+        long fromMillis, long untilMillis)
+    {
+        const long Second = 1000 * Milli;
+        var calls = Enumerable.Range(0, 600).Select(i => new AppCall(
+            i * IntervalNanos, 5 * Milli, i is >= 200 and < 240 ? AppReply.Failed : AppReply.Ok));
+        AppliedFault fault = new(1, 10 * Second, 12 * Second, RejoinedNs: null);
+        List<Period> stalls = [new(fromMillis * Milli, untilMillis * Milli)];
+
+        var app = AppJudge.Of("GET /", [.. calls], 20, 30 * Second, [fault], [], plansFaults: true, stalls);
+
+        var recovery = Assert.Single(app.Recoveries);
+        Assert.InRange(recovery.DownNs, 1_200 * Milli, 1_500 * Milli);
+        Assert.False(recovery.IsBack);
+    }
 }

@@ -342,6 +342,22 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
+    [InlineData(-1)]
+    [InlineData(1)]
+    public void A_summary_whose_failover_names_a_missing_outage_is_refused_as_malformed(int position)
+    {
+        var run = Run("--failovers=1");
+        var failover = run.Summary.Failovers!.Attempts[0] with { Outages = [position] };
+        var directory = RunDirectory.Open(run.DirectoryPath);
+        var damaged = run.Summary with { Failovers = new(1, [failover]) };
+        File.WriteAllText(directory.SummaryPath, RunDirectory.TextOf(damaged));
+
+        var refusal = Assert.Throws<ResultsException>(directory.ReadSummary);
+
+        Assert.Contains("malformed", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(0, true, "")]
     [InlineData(7, true, "at least ")]
     [InlineData(0, false, "at least ")]
