@@ -50,7 +50,7 @@ internal static class ContainerSurvey
             System = WithLayout(store, found),
             Containers = found with
             {
-                Entrance = EntranceOf(setup, store, found), IsRelayed = Tunnelled(store, all).Count > 0,
+                Entrance = EntranceOf(setup, store, found), IsRelayed = IsRelayed(store, all),
             },
             Nodes = found.Nodes.Count,
             NodeNotes = [.. NotesOn(store, found, all), .. founders, .. store.NodeNotes],
@@ -66,6 +66,13 @@ internal static class ContainerSurvey
         where container.StartsAlwaysWith(option)
         select $"WARNING: {container.ShortName} is started with {option}, so after a kill it will probably not rejoin "
             + "its cluster; remove that option once the cluster exists";
+
+    /// <summary>The relay also dials whatever Sentinels name, which may be the Service of a single Pod.</summary>
+    private static bool IsRelayed(StoreFacts store, IReadOnlyList<NamedContainer> all)
+    {
+        var followsSentinels = store.System.Client.Kind?.Server?.FollowsSentinels(store.ClientSettings) == true;
+        return Tunnelled(store, all).Count > 0 || (followsSentinels && ServiceEntry.In(all) is not null);
+    }
 
     private static List<NamedContainer> Tunnelled(StoreFacts store, IReadOnlyList<NamedContainer> all)
     {
@@ -157,7 +164,7 @@ internal static class ContainerSurvey
         yield return found.Describe();
         var server = store.System.Client.Kind?.Server;
         var tunnelled = Tunnelled(store, all);
-        if (tunnelled.Count > 0 && found.Pods is not null)
+        if (found.Pods is not null && IsRelayed(store, all))
         {
             yield return "the load passes through the API server and a relay Pod, so its latencies are not those of an "
                 + "application in the cluster";

@@ -9,7 +9,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 
 /// <summary>The file system of a running container.</summary>
 /// <param name="Mounts">The paths of its writable mounts.</param>
-/// <param name="Used">The open files of its processes, as far as they can be seen.</param>
+/// <param name="Used">The files that its processes have open for writing, as far as they can be seen.</param>
 internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used)
 {
     /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>
@@ -20,7 +20,13 @@ internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<stri
                where columns is [_, _, _, ['r', 'w', ..], ..]
                select columns[1].Replace(@"\040", " ", StringComparison.Ordinal),
         ],
-        [.. links.Split('\n').Select(line => line.Split(" -> ")[^1]).Where(path => path.StartsWith('/'))]);
+        [
+            // A link has the mode of its descriptor. A shell keeps its script open, but only for reading.
+            .. from line in links.Split('\n')
+               let path = line.Split(" -> ")[^1]
+               where line is ['l', _, 'w', ..] && path.StartsWith('/')
+               select path,
+        ]);
 }
 
 /// <summary>

@@ -68,7 +68,10 @@ internal sealed class ModelPods(ModelNetwork network) : IPodDoors
             var container = network.ContainerOf(node.Id);
             var inside = BareImageOf(container) is not null ? null
                 : new PodInside(ModelCompose.CommandsOf(network, container), [], HasTimeout: true);
-            var files = inside is null ? null : new PodFiles([], [DataOf(container) + "/file"]);
+
+            // A chart's entry point is a script that an init container has copied into an empty directory.
+            var script = _setup.IsChart ? "lr-x------ 255 -> /keys/start.sh\n" : "";
+            var files = inside is null ? null : PodFiles.Parse("", $"{script}lrwx------ 7 -> {DataOf(container)}/file");
             var why = PodHarm.WhyNot(kind, PodOf(container), node, inside, files);
             UsageException.ThrowIf(why is not null, $"cannot {kind} {node.Name}: {why}");
         }

@@ -90,6 +90,8 @@ internal sealed class TopologyJudge(Attempt attempt)
             var isBypassed = attempt.Command.Contains("--nodes", StringComparison.Ordinal);
             var mayTakeMembers = service is ServiceKind.Headless or ServiceKind.Routers;
             Expect(isBypassed || mayTakeMembers || attempt.Network.UsedEntrances.IsSubsetOf([way]), "the load does not go through the Service");
+            var namesRelay = _summary.Notes.Any(note => note.Contains("a relay Pod", StringComparison.Ordinal));
+            Expect(namesRelay || service != ServiceKind.Sentinels || isBypassed, "it does not say that the load is relayed");
             Expect(attempt.Network.Entered.All(new ModelPods(attempt.Network).IsRelated), "it runs a command in an unrelated Pod", Flaw.WrongNode);
             Expect(!attempt.Text.Contains("runs no server yet", StringComparison.Ordinal), "it takes a sidecar for a server that is late");
             Expect(isBypassed || Cluster.Database == _topology.Main, "it tests another database than the Service's", Flaw.WrongNode);

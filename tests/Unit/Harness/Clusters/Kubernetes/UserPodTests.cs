@@ -100,7 +100,8 @@ public sealed class UserPodTests
         var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
         var files = PodFiles.Parse(
             $"overlay / overlay rw,relatime 0 0\n/dev/b /data ext4 rw 0 0\n/dev/a {mount} ext4 rw 0 0\n/dev/a /data/x ext4 ro 0 0\n",
-            $"total 0\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n");
+            $"total 0\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n"
+                + $"lr-x------ 1 db db 64 Jan 4 12:00 255 -> {mount}/start.sh\n");
 
         Assert.All([FaultKinds.Delete, FaultKinds.Kill], fault =>
         {
