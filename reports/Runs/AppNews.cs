@@ -18,7 +18,7 @@ internal static partial class AppNews
 
         bool isDown = app.Health == AppHealth.Down;
         string what = isDown ? "did not recover" : "recovered only in part";
-        string although = last.DatabaseDownNs == 0 ? "the database had no outage"
+        string although = last.DatabaseDownNs == 0 ? "the database had no downtime"
             : $"the database was back after {DatabaseDown(last, findings)}";
         yield return new News(NewsRank.Alarm, $"The application {what} from {NameOf(last, findings)}, although {although}")
         {
@@ -199,7 +199,7 @@ internal static partial class AppNews
             return (outcome == FailoverOutcome.Restarted ? "restart " : "failover ") + Units.Count(incident.Number);
         }
 
-        string kind = incident.Faults is [var first, ..] ? first.Kind : "outage";
+        string kind = incident.Faults is [var first, ..] ? first.Kind : "downtime";
         return $"the {kind} at {Units.Seconds(findings.Clock.Seconds(recovery.StartNs))}";
     }
 

@@ -39,7 +39,7 @@ public static class AppWords
             _ when isCutShort => new(CauseKind.AppNotTested, "failovers were left out, because " + Unsteady),
             AppHealth.Unclear => new(CauseKind.PartlyJudged, Unsteady + ", too soon to judge it"),
             _ when app.Recoveries.Any(each => !each.IsBack) =>
-                new(CauseKind.PartlyJudged, "an outage of the application could not be measured"),
+                new(CauseKind.PartlyJudged, "the application's downtime could not be measured"),
             _ => null,
         };
         if (ofHealth is not null)

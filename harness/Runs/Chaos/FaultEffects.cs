@@ -75,7 +75,7 @@ internal static class FaultEffects
             if (new Period(record.AppliedNanos!.Value, until).CoveredBy(notable) is > 0 and var hidden)
             {
                 var detail = string.Create(CultureInfo.InvariantCulture,
-                    $"the outage at fault {record.Fault.Id} is uncertain, since a stall of the relay hid the store for {Units.Nanos(hidden)}");
+                    $"the downtime at fault {record.Fault.Id} is uncertain, since a pause of the relay hid the store for {Units.Nanos(hidden)}");
                 yield return new Cause(CauseKind.PartlyJudged, detail) { Fault = record.Fault.Id };
             }
         }

@@ -263,7 +263,7 @@ internal sealed class FailoverSeries(
         var steadyNanos = faults.FailoverBy == FaultKinds.Partition ? PauseNanos : SecondNanos;
         var included = faults.FailoverBy.EndsNode ? "restart" : "whole " + faults.FailoverBy;
         return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
-            : $"{WhySuccessorFailed()} {Within}, so the outage includes the {included} of {OldPrimary}";
+            : $"{WhySuccessorFailed()} {Within}, so the downtime includes the {included} of {OldPrimary}";
 
         bool HasResumed()
         {

@@ -191,7 +191,7 @@ internal sealed class AppWatch : IAsyncDisposable
         [
             _plan.ReadOnlyNote,
             app.RateLimited == 0 ? null : $"the application's rate limit rejected {Units.Count(app.RateLimited, "request")}, "
-                + "which count as no failure, but blur its outages",
+                + "which count as no failure, but blur its downtime",
             _plan.Script is { OnlyReads: false, ReadBack: null }
                 ? "to count the application's lost writes, give --app a .http file with a request that reads an id back"
                 : null,

@@ -346,18 +346,18 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         if (metrics.LongestPauseNs >= RunMetrics.NotablePauseNanos)
         {
             notes.Add($"the harness or its machine paused for {Units.Nanos(metrics.LongestPauseNs)}, which is not "
-                + "counted as an outage");
+                + "counted as downtime");
         }
 
         if (place.HasService && LongestProxyPause(metrics) is { } stall)
         {
-            notes.Add($"the way through the API server and the relay stalled, and disturbed the load for {Units.Nanos(stall)}; "
+            notes.Add($"the way through the API server and the relay paused, and disturbed the load for {Units.Nanos(stall)}; "
                 + "that is not counted as downtime, but latencies and failed operations include it");
         }
         else if (LongestProxyPause(metrics) is { } proxyPause)
         {
-            notes.Add($"the harness's own link proxy paused for {Units.Nanos(proxyPause)}, which is not counted as an "
-                + "outage; no traffic passed meanwhile, so latencies include it, and nodes may have held an election");
+            notes.Add($"the harness's own link proxy paused for {Units.Nanos(proxyPause)}, which is not counted as "
+                + "downtime; no traffic passed meanwhile, so latencies include it, and nodes may have held an election");
         }
 
         if (metrics.Clamped > 0)
