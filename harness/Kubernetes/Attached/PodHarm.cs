@@ -9,7 +9,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 
 /// <summary>The file system of a running container.</summary>
 /// <param name="Mounts">The paths of its writable mounts.</param>
-/// <param name="Used">The files that its processes have open for writing, as far as they can be seen.</param>
+/// <param name="Used">The open files of its processes, apart from shell scripts, as far as they can be seen.</param>
 internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used)
 {
     /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>
@@ -21,10 +21,10 @@ internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<stri
                select columns[1].Replace(@"\040", " ", StringComparison.Ordinal),
         ],
         [
-            // A link has the mode of its descriptor. A shell keeps its script open, but only for reading.
+            // A shell keeps its script open, which an init container may have copied into an empty directory.
             .. from line in links.Split('\n')
                let path = line.Split(" -> ")[^1]
-               where line is ['l', _, 'w', ..] && path.StartsWith('/')
+               where path.StartsWith('/') && !path.EndsWith(".sh", StringComparison.Ordinal)
                select path,
         ]);
 }

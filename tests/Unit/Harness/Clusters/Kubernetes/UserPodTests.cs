@@ -91,6 +91,7 @@ public sealed class UserPodTests
     [InlineData("/data/pg/16", "/data/pg", "", "its data in /data/pg/16")]
     [InlineData("/data", "/data/db", "", null)]
     [InlineData(null, "/data/db", "/data/db/log", "its files in /data/db")]
+    [InlineData(null, "/data/db", "/data/db/dump\nl-wx------ 1 -> /data/log", "its files in /data/db")]
     [InlineData(null, "/data/db", "", "its files in /data/db")]
     [InlineData(null, "/data/db", "/data/log", null)]
     [InlineData(null, "/etc/hosts", "/data/log", null)]
@@ -100,7 +101,7 @@ public sealed class UserPodTests
         var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
         var files = PodFiles.Parse(
             $"overlay / overlay rw,relatime 0 0\n/dev/b /data ext4 rw 0 0\n/dev/a {mount} ext4 rw 0 0\n/dev/a /data/x ext4 ro 0 0\n",
-            $"total 0\nlrwx------ 1 db db 64 Jan 4 12:00 7 -> {open}\n"
+            $"total 0\nlr-x------ 1 db db 64 Jan 4 12:00 7 -> {open}\n"
                 + $"lr-x------ 1 db db 64 Jan 4 12:00 255 -> {mount}/start.sh\n");
 
         Assert.All([FaultKinds.Delete, FaultKinds.Kill], fault =>
