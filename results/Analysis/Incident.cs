@@ -25,7 +25,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 }
 
 /// <summary>
-/// What followed from a fault, or from faults that overlap: the outages, the successor and the losses.
+/// The outages, the successor and the losses that followed from a fault, or from faults that overlap.
 /// <see cref="Incidents"/> builds them.
 /// </summary>
 /// <param name="Outages">The database's outages. A failover has those of writes, longest first.</param>
