@@ -8,6 +8,10 @@ internal static class FailoverChart
     private const int MaxPoints = 100;
     private const int MaxRows = 40;
     private const double HalfWindow = WindowSeries.WindowNs / 2e9;
+
+    /// <summary>About the share of the time axis that the radius of a dot takes.</summary>
+    private const double DotShare = 0.004;
+
     private const string Outages = "writes down";
     private const string Takeovers = "successor seen";
 
@@ -86,10 +90,11 @@ internal static class FailoverChart
             if (failover.WritesDownNs is not null)
             {
                 double start = failover.Outages.Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
-                marks.Add(new TextMark(start, y, IncidentText.Label(failover, findings), Tone.Ink, Anchor.Left)
+                TextMark label = new(start, y, IncidentText.Label(failover, findings), Tone.Ink, Anchor.Left)
                 {
                     Until = time.Max,
-                });
+                };
+                marks.Add(failover.TakeoverNs is long dot ? Beside(label, Since(dot), time) : label);
             }
 
             double Since(long nanos) => (nanos - failover.StartNs) / 1e9;
@@ -104,5 +109,13 @@ internal static class FailoverChart
             Marks = marks,
             Legend = [new(Outages, Tone.Vermilion, LegendShape.Box), new(Takeovers, Tone.Ink, LegendShape.Dot)],
         };
+    }
+
+    /// <summary>Moves a label behind the successor's dot if the dot would cover it.</summary>
+    private static TextMark Beside(TextMark label, double dot, Axis time)
+    {
+        double radius = (time.Max - time.Min) * DotShare;
+        bool isClear = dot + radius < label.X || TextRow.HasRoom(label with { Until = dot - radius }, time);
+        return isClear ? label : label with { X = dot + radius };
     }
 }
