@@ -61,15 +61,16 @@ public static class FailoverAnalysis
     }
 
     /// <summary>Gives a failover the outages that its fault caused.</summary>
-    public static Failover WithOutages(Failover failover, Summary run)
+    public static Failover WithOutages(Failover failover, IEnumerable<AppliedFault> faults, Summary run)
     {
-        var own = (run.Outages ?? []).Index()
+        var fault = faults.FirstOrDefault(each => each.Id == failover.FaultId);
+        var own = (run.Outages ?? []).Select(outage => PartSince(fault, outage)).Index()
             .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
 
         // Where faults overlap, a further outage may be the work of another one.
         own = [.. own.Where((each, rank) => rank == 0 || each.Item.FaultIds.All(id => id == failover.FaultId))];
-        var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
+        var wait = run.Faults.FirstOrDefault(each => each.Id == failover.FaultId)?.WriteStallNs;
         return failover with
         {
             Outages = [.. own.Select(each => each.Index)],
@@ -127,5 +128,22 @@ public static class FailoverAnalysis
         return [.. failovers.Select((failover, i) => failover with { LostWrites = counts[i] })];
 
         bool WasMissedAfter(LossPeriod period, int failover) => period.UntilNanos > failovers[failover].StartNs;
+    }
+
+    /// <summary>Cuts off the time for which writes were already down when a fault came.</summary>
+    private static Outage PartSince(AppliedFault? fault, Outage outage)
+    {
+        if (fault is null || !fault.CameDuring(Period.Of(outage)))
+        {
+            return outage;
+        }
+
+        var rest = outage.EndNs - fault.RequestedNs;
+        return outage with
+        {
+            StartNs = fault.RequestedNs,
+            WriteNs = Math.Min(outage.WriteNs, rest),
+            WriteTotalNs = Math.Min(outage.WriteTotalNs, rest),
+        };
     }
 }

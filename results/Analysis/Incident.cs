@@ -7,10 +7,16 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 {
     public string Kind { get; init; } = "";
 
+    /// <summary>A fault may act from this time on, although it is confirmed only at its start.</summary>
+    public long RequestedNs { get; init; } = StartNs;
+
     public long? HealRequestedNs { get; init; }
 
     /// <summary>The fault's time, until the cluster was complete again.</summary>
     public Period Time => new(StartNs, Math.Max(HealedNs ?? long.MaxValue / 2, RejoinedNs ?? 0));
+
+    /// <summary>Returns true if an outage began earlier than a request that the fault caught in flight.</summary>
+    public bool CameDuring(Period outage) => outage.From + Outage.CalmNanos < RequestedNs;
 
     public static List<AppliedFault> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
     [
@@ -19,7 +25,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
            let rejoined = failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
            select new AppliedFault(row.Id, row.AppliedNs!.Value, row.HealedNs, rejoined)
            {
-               Kind = row.Kind, HealRequestedNs = row.HealRequestedNs,
+               Kind = row.Kind, RequestedNs = row.RequestedNs, HealRequestedNs = row.HealRequestedNs,
            },
     ];
 }

@@ -79,7 +79,9 @@ public static class Incidents
     /// </summary>
     private static int[] CausesOf(Period outage, IReadOnlyList<AppliedFault> faults)
     {
+        // A fault that came during an outage can only have prolonged it, and the rest must be an outage by itself.
         var near = faults.Where(fault => fault.StartNs < outage.Until)
+            .Where(fault => !fault.CameDuring(outage) || outage.Until - fault.StartNs >= ServiceLog.WindowNanos)
             .Where(fault => !(fault.HealedNs + Incident.AfterHealNanos < outage.From) || outage.From < fault.RejoinedNs)
             .ToList();
         var active = near.FindAll(fault => !(fault.HealedNs < outage.From));

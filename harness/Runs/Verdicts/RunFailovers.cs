@@ -19,7 +19,8 @@ internal static class RunFailovers
 
         var faults = found.FaultRows ?? [];
         attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithLateSuccessor(attempt, found.Roles, faults))];
-        attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, summary))];
+        var applied = AppliedFault.AllOf(faults, attempts);
+        attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, applied, summary))];
         if (planned == 0)
         {
             attempts = [.. attempts.Where(attempt => !WasBridged(attempt, summary, faults))];

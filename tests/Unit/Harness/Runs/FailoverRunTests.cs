@@ -397,6 +397,68 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Fact]
+    public void No_failover_begins_while_writes_fail_that_began_to_fail_during_the_last_probes()
+    {
+        var begun = _time.GetTimestamp();
+        var says = _host.Says;
+        _host.Says = node => Seconds() is > 4 and < 12 ? new() { ["role"] = "follower" } : says(node);
+        _store.Serves = () => Leader() is not null && Seconds() is < 10 or > 13;
+
+        var summary = Run("--failovers=1").Summary;
+
+        var failover = Assert.Single(summary.Failovers!.Completed);
+        Assert.Equal([[], [1]], summary.Outages!.Select(outage => outage.FaultIds));
+        Assert.InRange((failover.StartNs - summary.Outages![0].EndNs) / 1e9, 4.9, 7);
+        Assert.InRange(failover.WritesDownNs!.Value / 1e9, 1.9, 2.1);
+
+        double Seconds() => _time.GetElapsedTime(begun).TotalSeconds;
+    }
+
+    [Fact]
+    public void A_failover_does_not_count_the_time_for_which_writes_were_down_before_its_fault()
+    {
+        var begun = _time.GetTimestamp();
+        _store.Serves = () => Leader() is not null
+            && (_leader > 0 || _time.GetElapsedTime(begun) < TimeSpan.FromSeconds(5));
+
+        var summary = Run("--workload=set", "--duration=16s", "--fault=kill:leader@8s for 4s").Summary;
+
+        Assert.InRange(Assert.Single(summary.Outages!).WriteNs / 1e9, 5, 7);
+        Assert.InRange(Assert.Single(summary.Failovers!.Attempts).WritesDownNs!.Value / 1e9, 1.9, 2.1);
+    }
+
+    [Theory]
+    [InlineData(5_000, 9_900, 10_000, false)]
+    [InlineData(5_000, 10_020, 10_000, false)]
+    [InlineData(5_000, 10_200, 10_000, true)]
+    [InlineData(9_500, 10_020, 10_000, true)]
+    [InlineData(5_000, 10_020, 5_000, true)]
+    public void A_fault_is_blamed_for_an_earlier_outage_only_if_it_may_have_prolonged_it(
+        long fromMs, long untilMs, long requestedMs, bool isBlamed)
+    {
+        const long Ms = Second / 1000;
+        var fault = new AppliedFault(1, 10 * Second, null, null) { RequestedNs = requestedMs * Ms };
+        var outage = new Outage(fromMs * Ms, untilMs * Ms, 0, (untilMs - fromMs) * Ms);
+
+        Assert.Equal(isBlamed, Incidents.Attribute([outage], [fault])[0].FaultIds.Contains(1));
+    }
+
+    [Theory]
+    [InlineData(0.1, true)]
+    [InlineData(1.9, false)]
+    public void The_successors_dot_does_not_cover_a_failovers_label(double seenAfter, bool isBehindDot)
+    {
+        var run = Run("--failovers=1").Run;
+        var failover = run.Summary.Failovers!.Attempts[0];
+        failover = failover with { TakeoverNs = failover.StartNs + (long)(seenAfter * Second) };
+        run = run with { Summary = run.Summary with { Failovers = new FailoverMetrics(1, [failover]) } };
+
+        var label = FailoverChart.Build(new Findings(run)).Last().Panels[0].Marks.OfType<TextMark>().Single();
+
+        Assert.Equal(isBehindDot, label.X > seenAfter);
+    }
+
+    [Fact]
     public void A_paused_primary_is_replaced_and_resumed_without_a_restart()
     {
         var run = Run("--failovers=2", "--failover-by=pause");
