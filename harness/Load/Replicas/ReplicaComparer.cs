@@ -11,10 +11,14 @@ namespace Testbed.Harness.Load.Replicas;
 /// </summary>
 internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload, RunClock clock)
 {
+    private const int MinKeysAtOnce = 8;
     private const int MaxKeysAtOnce = 256;
     private const int MaxBytesAtOnce = 4 << 20;
     private const int Attempts = 3;
     private const long PauseNanos = 100_000_000;
+
+    /// <summary>A batch that takes this long, and twice as long as the quickest one, was too large.</summary>
+    private const long SlowBatchNanos = 500_000_000;
 
     /// <summary>Replicas that are still converging get up to this multiple of the settle time.</summary>
     private const int MaxExtension = 3;
@@ -63,7 +67,7 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
     private async Task AskAsync(ReplicaTally tally, IEnumerable<long> keys, bool isAgain, CancellationToken cancel)
     {
         var wastedNanos = new long[tally.Count];
-        foreach (var batch in keys.Chunk(Math.Clamp(MaxBytesAtOnce / workload.MaxValueBytes, 1, MaxKeysAtOnce)))
+        foreach (var batch in Batches(keys))
         {
             byte[][] names = [.. batch.Select(key => Encoding.ASCII.GetBytes(_keys.Text(key)))];
             var asking = Enumerable.Range(0, tally.Count).Select(node => ReadAsync(node, names));
@@ -96,6 +100,39 @@ internal sealed class ReplicaComparer(ReplicaReader read, WorkloadSpec workload,
             }
 
             return new ReplicaAnswers(holdings, mayBeForwarded);
+        }
+    }
+
+    /// <summary>
+    /// Returns batches that grow while the caller reads them quickly. A large one makes the clients open their whole
+    /// pools, and those logins can keep a small cluster from answering in time.
+    /// </summary>
+    private IEnumerable<long[]> Batches(IEnumerable<long> keys)
+    {
+        var largest = Math.Clamp(MaxBytesAtOnce / workload.MaxValueBytes, 1, MaxKeysAtOnce);
+        var smallest = Math.Min(MinKeysAtOnce, largest);
+        var size = smallest;
+        var quickest = long.MaxValue;
+        List<long> batch = [];
+        foreach (var key in keys)
+        {
+            if (batch.Count == size)
+            {
+                var from = clock.NowNanos;
+                yield return [.. batch];
+                var took = clock.NowNanos - from;
+                quickest = Math.Min(quickest, took);
+                var wasSlow = took > Math.Max(SlowBatchNanos, 2 * quickest);
+                size = Math.Clamp(wasSlow ? size / 2 : size * 2, smallest, largest);
+                batch.Clear();
+            }
+
+            batch.Add(key);
+        }
+
+        if (batch.Count > 0)
+        {
+            yield return [.. batch];
         }
     }
 }

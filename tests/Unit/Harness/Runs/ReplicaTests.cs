@@ -21,6 +21,7 @@ public sealed class ReplicaTests
     private static readonly Holding New = new(HoldingKind.Value, RecordValue.Identity(1, 2));
 
     private int _reads;
+    private TimeSpan _elapsed;
 
     [Theory]
     [InlineData("""{ "kind": "exec", "program": "mine" }""", "linearizable", false, true)]
@@ -150,24 +151,47 @@ public sealed class ReplicaTests
     public void Nodes_that_show_nothing_are_not_called_equal() =>
         Assert.Equal(ReplicaState.NotCompared, Compare((_, _, _) => Absent).State);
 
+    [Theory]
+    [InlineData(50, 0, 31)]
+    [InlineData(0, 1000, 8)]
+    public void Batches_are_small_for_a_busy_store_and_large_for_a_distant_one(
+        int millisPerKey, int roundTripMillis, int maxSeconds)
+    {
+        var result = Compare(
+            (_, _, _) => New, takes: keys => TimeSpan.FromMilliseconds(roundTripMillis + (keys * millisPerKey)));
+
+        Assert.Equal((ReplicaState.Equal, true, 3 * Keys), (result.State, result.IsComplete, _reads));
+        Assert.InRange(_elapsed.TotalSeconds, 0, maxSeconds);
+    }
+
+    /// <param name="takes">The time for a batch of this many keys. One that takes over 5 s gets no answer.</param>
     /// <param name="holds">By node, key and second; null: no answer.</param>
     private ReplicaComparison Compare(
-        Func<int, long, double, Holding?> holds, bool mayBeForwarded = false, string[]? shards = null)
+        Func<int, long, double, Holding?> holds, bool mayBeForwarded = false, string[]? shards = null,
+        Func<int, TimeSpan>? takes = null)
     {
         var time = new VirtualClock();
         var clock = new RunClock(time);
         var spec = WorkloadSpec.Parse(WorkloadFile.Shipped("a")!, ["insertorder=ordered"]).Spec!;
-        var comparer = new ReplicaComparer((node, keys, _, _) =>
+        var comparer = new ReplicaComparer(async (node, keys, _, cancel) =>
         {
             _reads += keys.Length;
+            var took = takes?.Invoke(keys.Length) ?? TimeSpan.Zero;
+            await Task.Delay(took, time, cancel);
+            if (took > TimeSpan.FromSeconds(5))
+            {
+                return new ReplicaAnswers(Array.ConvertAll(keys, _ => Holding.Unanswered));
+            }
+
             var said = Array.ConvertAll(keys, key => holds(
                 node, long.Parse(Encoding.ASCII.GetString(key)[4..], CultureInfo.InvariantCulture),
                 clock.NowNanos / 1e9) ?? Holding.Unanswered);
-            return Task.FromResult(new ReplicaAnswers(said, mayBeForwarded));
+            return new ReplicaAnswers(said, mayBeForwarded);
         }, spec, clock) { Shards = shards };
         var result = time.Run(() => comparer.CompareAsync(
             [null, null, null], Enumerable.Range(0, Keys).Select(key => (long)key),
             5 * Second, CancellationToken.None));
+        _elapsed = time.Elapsed;
         TestContext.Current.TestOutputHelper?.WriteLine(result.Describe());
         return result;
     }
