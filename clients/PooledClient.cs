@@ -81,7 +81,10 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
         _nodes =
         [
             .. _options.Nodes.Select((address, node) => new PooledNode<T>(
-                address, cancel => CountLoginAsync(logIn(node, cancel)), Classify, _options, _use, Time)),
+                address, cancel => CountLoginAsync(logIn(node, cancel)), Classify, _options, _use, Time)
+            {
+                IsPrimaryKnown = () => Array.Exists(_nodes, each => each.Leads),
+            }),
         ];
         Search();
     }

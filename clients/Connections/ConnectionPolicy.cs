@@ -25,6 +25,9 @@ internal static class ConnectionPolicy
     /// <summary>The pause between the end of a fruitless login and the next attempt.</summary>
     public static readonly TimeSpan RedialPause = TimeSpan.FromMilliseconds(150);
 
+    /// <summary>How long a node's claim to be the primary keeps the client from dialling the standbys again.</summary>
+    public static readonly TimeSpan ClaimLifetime = TimeSpan.FromSeconds(2);
+
     /// <summary>A connection that is working off a backlog counts as alive for this long after each response.</summary>
     public static readonly TimeSpan BacklogPatience = TimeSpan.FromSeconds(1);
 

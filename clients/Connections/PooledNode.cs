@@ -19,8 +19,11 @@ internal sealed class PooledNode<T> : IDisposable
     private readonly TimeProvider _time;
     private readonly IDisposable _share;
 
-    // The time at which a connection that had never reached a primary met a standby.
-    private long _metStandbyAt = long.MinValue;
+    // The last request with which a connection that had never reached a primary met a standby.
+    private volatile Answer? _metStandby;
+
+    // The last request for the role, if the node said that it is the primary.
+    private volatile Answer? _claim;
 
     public PooledNode(
         string address, Func<CancellationToken, Task<T>> logIn, Func<Exception, StoreFault> faultOf,
@@ -47,6 +50,15 @@ internal sealed class PooledNode<T> : IDisposable
     /// <summary>True if the address has led to a standby while other connections still reached the primary.</summary>
     public bool IsMixed { get; private set; }
 
+    /// <summary>True if the node has just said that it is the primary.</summary>
+    public bool Leads => _claim is { } claim && _time.GetElapsedTime(claim.HeardAt) < ConnectionPolicy.ClaimLifetime;
+
+    /// <summary>
+    /// Returns true if some address is known to lead to the primary. Logins to a standby then find nothing new, and
+    /// only add to the load of a cluster that is already slow.
+    /// </summary>
+    public required Func<bool> IsPrimaryKnown { get; init; }
+
     /// <summary>Returns null if the node accepts writes, and otherwise the reason why not.</summary>
     public Task<StoreFault?> RoleAsync(CancellationToken cancel) => _line.UseAsync(async (connection, lost) =>
     {
@@ -55,7 +67,8 @@ internal sealed class PooledNode<T> : IDisposable
             var askedAt = _time.GetTimestamp();
             var refusal = await connection.RoleAsync().WaitAsync(lost);
             NoteRole(connection, isPrimary: refusal is null, askedAt);
-            if (refusal is not null)
+            _claim = refusal is null ? new Answer(askedAt, _time.GetTimestamp()) : null;
+            if (refusal is not null && !IsPrimaryKnown())
             {
                 _line.Renew(IsPrimaryAsync, _tries);
             }
@@ -64,6 +77,7 @@ internal sealed class PooledNode<T> : IDisposable
         }
         catch (Exception e) when (e is not OperationCanceledException)
         {
+            _claim = null;
             _line.Discard(connection);
             return _faultOf(e);
         }
@@ -135,13 +149,13 @@ internal sealed class PooledNode<T> : IDisposable
     {
         if (isPrimary)
         {
-            var metStandbyAt = Volatile.Read(ref _metStandbyAt);
-            IsMixed |= connection.PrimarySince < metStandbyAt && metStandbyAt < askedAt;
+            // Requests that overlap may have come before and after a change of the role.
+            IsMixed |= _metStandby is { } met && connection.PrimarySince < met.AskedAt && met.HeardAt < askedAt;
             connection.PrimarySince ??= _time.GetTimestamp();
         }
         else if (connection.PrimarySince is null)
         {
-            Volatile.Write(ref _metStandbyAt, _time.GetTimestamp());
+            _metStandby = new Answer(askedAt, _time.GetTimestamp());
         }
         else
         {
@@ -160,4 +174,6 @@ internal sealed class PooledNode<T> : IDisposable
 
         Pool.Redial();
     }
+
+    private sealed record Answer(long AskedAt, long HeardAt);
 }
