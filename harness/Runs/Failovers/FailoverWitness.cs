@@ -103,7 +103,13 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         Victims = Primaries.Count > 0 || isTriggered ? Primaries : await UsedNodesAsync(cancel);
 
         // Without a count the round would not wait for the replicas, so one slow response must not decide that.
-        _replicas = await CountReplicasAsync(CountTries, cancel) ?? _replicas;
+        int? replicas = null;
+        for (var tries = 0; tries < CountTries && replicas is null; tries++)
+        {
+            replicas = await CountReplicasAsync(cancel);
+        }
+
+        _replicas = replicas ?? _replicas;
         return null;
     }
 
@@ -146,7 +152,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // Where the nodes can be asked, the client's address may lead to a former primary, which has no count.
-        var replicas = await CountReplicasAsync(tries: 1, cancel) ?? (_seesOnlyAddresses ? 0 : _replicas);
+        var replicas = await CountReplicasAsync(cancel) ?? (_seesOnlyAddresses ? 0 : _replicas);
         return replicas >= _replicas ? null
             : FormattableString.Invariant($"only {replicas} of {_replicas} replicas follow the new primary");
     }
@@ -192,6 +198,6 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
     private List<int> Claimants() => [.. Enumerable.Range(0, cluster.Count).Where(roles.Claims)];
 
-    private Task<int?> CountReplicasAsync(int tries, CancellationToken cancel) =>
-        _servers?.CountReplicasAsync(tries, cancel) ?? Task.FromResult<int?>(null);
+    private Task<int?> CountReplicasAsync(CancellationToken cancel) =>
+        _servers?.CountReplicasAsync(cancel) ?? Task.FromResult<int?>(null);
 }

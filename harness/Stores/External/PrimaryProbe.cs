@@ -69,14 +69,11 @@ internal sealed class PrimaryProbe(SystemDescription system, SystemFile file, IR
     }
 
     /// <summary>Returns the number of replicas that follow a primary, or null if no primary reports it.</summary>
-    /// <param name="tries">How often to ask while there is no number and some address does not answer.</param>
-    public async Task<int?> CountReplicasAsync(int tries, CancellationToken cancel)
+    public async Task<int?> CountReplicasAsync(CancellationToken cancel)
     {
         var surveys = await Task.WhenAll(addresses.Select(address =>
             file.Time.WithinAsync(_timeout, token => SurveyAsync(address, token), cancel)));
-        var count = surveys.Max(survey => survey?.Following);
-        var isOpen = count is null && surveys.Contains(null);
-        return isOpen && tries > 1 ? await CountReplicasAsync(tries - 1, cancel) : count;
+        return surveys.Max(survey => survey?.Following);
     }
 
     private async Task<NodeSurvey?> SurveyAsync(string address, CancellationToken cancel)
