@@ -83,7 +83,7 @@ internal abstract class PooledClient<T>(ExternalClientOptions options) : Routing
             .. _options.Nodes.Select((address, node) => new PooledNode<T>(
                 address, cancel => CountLoginAsync(logIn(node, cancel)), Classify, _options, _use, Time)
             {
-                IsPrimaryKnown = () => Array.Exists(_nodes, each => each.Leads),
+                IsPrimaryKnown = () => _nodes.Where((_, other) => other != node).Any(each => each.Leads),
             }),
         ];
         Search();

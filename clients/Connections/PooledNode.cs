@@ -13,17 +13,19 @@ internal sealed class PooledNode<T> : IDisposable
     /// </summary>
     private const int LoginsPastStandby = 2;
 
+    private readonly bool _isOnly;
     private readonly int _tries;
     private readonly NodeLine<T> _line;
     private readonly Func<Exception, StoreFault> _faultOf;
     private readonly TimeProvider _time;
     private readonly IDisposable _share;
 
-    // The last request with which a connection that had never reached a primary met a standby.
+    // The last answer from a standby on a connection that had never reached a primary.
     private volatile Answer? _metStandby;
 
-    // The last request for the role, if the node said that it is the primary.
+    // The last answer about the role, if the node said that it is the primary.
     private volatile Answer? _claim;
+    private long _renewedAt;
 
     public PooledNode(
         string address, Func<CancellationToken, Task<T>> logIn, Func<Exception, StoreFault> faultOf,
@@ -31,7 +33,9 @@ internal sealed class PooledNode<T> : IDisposable
     {
         _faultOf = faultOf;
         _time = time;
-        _tries = options.Nodes.Count == 1 ? LoginsPastStandby : 1;
+        _isOnly = options.Nodes.Count == 1;
+        _tries = _isOnly ? LoginsPastStandby : 1;
+        _renewedAt = time.GetTimestamp();
         var size = PoolSize.Chosen(options) ?? PoolSize.Of(options.MaxConnections ?? PoolSize.DefaultTotal);
         Pool = new ConnectionPool<T>(
             FullServers.Asking(address, logIn, faultOf, () => Pool!.Count == 0), faultOf, size, options.RoundTrip, time)
@@ -47,41 +51,31 @@ internal sealed class PooledNode<T> : IDisposable
 
     public ConnectionPool<T> Pool { get; }
 
-    /// <summary>True if the address has led to a standby while other connections still reached the primary.</summary>
+    /// <summary>True if an only address has led to a standby while other connections reached the primary.</summary>
     public bool IsMixed { get; private set; }
 
     /// <summary>True if the node has just said that it is the primary.</summary>
     public bool Leads => _claim is { } claim && _time.GetElapsedTime(claim.HeardAt) < ConnectionPolicy.ClaimLifetime;
 
-    /// <summary>
-    /// Returns true if some address is known to lead to the primary. Logins to a standby then find nothing new, and
-    /// only add to the load of a cluster that is already slow.
-    /// </summary>
+    /// <summary>Returns true if another address of the client <see cref="Leads"/>.</summary>
     public required Func<bool> IsPrimaryKnown { get; init; }
 
     /// <summary>Returns null if the node accepts writes, and otherwise the reason why not.</summary>
-    public Task<StoreFault?> RoleAsync(CancellationToken cancel) => _line.UseAsync(async (connection, lost) =>
+    public async Task<StoreFault?> RoleAsync(CancellationToken cancel)
     {
+        Answer? claim = null;
         try
         {
             var askedAt = _time.GetTimestamp();
-            var refusal = await connection.RoleAsync().WaitAsync(lost);
-            NoteRole(connection, isPrimary: refusal is null, askedAt);
-            _claim = refusal is null ? new Answer(askedAt, _time.GetTimestamp()) : null;
-            if (refusal is not null && !IsPrimaryKnown())
-            {
-                _line.Renew(IsPrimaryAsync, _tries);
-            }
-
+            var refusal = await _line.UseAsync(AskRoleAsync, cancel);
+            claim = refusal is null ? new Answer(askedAt, _time.GetTimestamp()) : null;
             return refusal;
         }
-        catch (Exception e) when (e is not OperationCanceledException)
+        finally
         {
-            _claim = null;
-            _line.Discard(connection);
-            return _faultOf(e);
+            _claim = claim;
         }
-    }, cancel);
+    }
 
     /// <summary>Makes one attempt on a pooled connection, and returns either a result or an error.</summary>
     /// <param name="needsPrimary">False if a standby may serve the request.</param>
@@ -131,6 +125,41 @@ internal sealed class PooledNode<T> : IDisposable
 
     private static async Task<bool> IsPrimaryAsync(T connection) => await connection.RoleAsync() is null;
 
+    private async Task<StoreFault?> AskRoleAsync(T connection, CancellationToken lost)
+    {
+        try
+        {
+            var askedAt = _time.GetTimestamp();
+            var refusal = await connection.RoleAsync().WaitAsync(lost);
+            NoteRole(connection, isPrimary: refusal is null, askedAt);
+            if (refusal is not null)
+            {
+                Renew();
+            }
+
+            return refusal;
+        }
+        catch (Exception e) when (e is not OperationCanceledException)
+        {
+            _line.Discard(connection);
+            return _faultOf(e);
+        }
+    }
+
+    /// <summary>
+    /// Dials a standby's address again, in case a proxy has moved it. That is done rarely while the primary is known,
+    /// since the logins would add to the load of a cluster that is already slow.
+    /// </summary>
+    private void Renew()
+    {
+        var isDue = _time.GetElapsedTime(Volatile.Read(ref _renewedAt)) >= ConnectionPolicy.ClaimLifetime;
+        if (isDue || !IsPrimaryKnown())
+        {
+            Volatile.Write(ref _renewedAt, _time.GetTimestamp());
+            _line.Renew(IsPrimaryAsync, _tries);
+        }
+    }
+
     private async Task<(ClientAnswer? Answer, StoreFault? Fault)> AttemptAsync(
         Func<T, CancellationToken, Task<(ClientAnswer? Answer, StoreFault? Fault)>> send, T connection,
         CancellationToken cancel)
@@ -150,7 +179,8 @@ internal sealed class PooledNode<T> : IDisposable
         if (isPrimary)
         {
             // Requests that overlap may have come before and after a change of the role.
-            IsMixed |= _metStandby is { } met && connection.PrimarySince < met.AskedAt && met.HeardAt < askedAt;
+            IsMixed |= _isOnly && _metStandby is { } met
+                && connection.PrimarySince < met.AskedAt && met.HeardAt < askedAt;
             connection.PrimarySince ??= _time.GetTimestamp();
         }
         else if (connection.PrimarySince is null)

@@ -61,16 +61,15 @@ public static class FailoverAnalysis
     }
 
     /// <summary>Gives a failover the outages that its fault caused.</summary>
-    public static Failover WithOutages(Failover failover, IEnumerable<AppliedFault> faults, Summary run)
+    public static Failover WithOutages(Failover failover, Summary run)
     {
-        var fault = faults.FirstOrDefault(each => each.Id == failover.FaultId);
-        var own = (run.Outages ?? []).Select(outage => PartSince(fault, outage)).Index()
+        var own = (run.Outages ?? []).Index()
             .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
 
         // Where faults overlap, a further outage may be the work of another one.
         own = [.. own.Where((each, rank) => rank == 0 || each.Item.FaultIds.All(id => id == failover.FaultId))];
-        var wait = run.Faults.FirstOrDefault(each => each.Id == failover.FaultId)?.WriteStallNs;
+        var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
         return failover with
         {
             Outages = [.. own.Select(each => each.Index)],
@@ -128,22 +127,5 @@ public static class FailoverAnalysis
         return [.. failovers.Select((failover, i) => failover with { LostWrites = counts[i] })];
 
         bool WasMissedAfter(LossPeriod period, int failover) => period.UntilNanos > failovers[failover].StartNs;
-    }
-
-    /// <summary>Cuts off the time for which writes were already down when a fault came.</summary>
-    private static Outage PartSince(AppliedFault? fault, Outage outage)
-    {
-        if (fault is null || !fault.CameDuring(Period.Of(outage)))
-        {
-            return outage;
-        }
-
-        var rest = outage.EndNs - fault.RequestedNs;
-        return outage with
-        {
-            StartNs = fault.RequestedNs,
-            WriteNs = Math.Min(outage.WriteNs, rest),
-            WriteTotalNs = Math.Min(outage.WriteTotalNs, rest),
-        };
     }
 }

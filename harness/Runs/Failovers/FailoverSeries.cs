@@ -41,9 +41,6 @@ internal sealed class FailoverSeries(
     /// <summary>The last round, if its fault had no effect or its trigger failed.</summary>
     private Failover? _uncounted;
 
-    /// <summary>The counts of writes when they were last found to be steady.</summary>
-    private (long Ok, long Failed) _steadyWrites;
-
     /// <summary>True if this round's wait for the application has already expired.</summary>
     private bool _isAppOverdue;
 
@@ -125,7 +122,7 @@ internal sealed class FailoverSeries(
             return null;
         }
 
-        if (await RememberAsync(cancel) is { } gap)
+        if (await PollAsync(() => witness.RememberAsync(cancel), NewDeadline(), cancel) is { } gap)
         {
             return gap;
         }
@@ -173,23 +170,6 @@ internal sealed class FailoverSeries(
         }
 
         return null;
-    }
-
-    /// <summary>Notes the state before a fault. Its probes take time, in which writes must not begin to fail.</summary>
-    private async Task<string?> RememberAsync(CancellationToken cancel)
-    {
-        var deadline = NewDeadline();
-        do
-        {
-            var gap = await PollAsync(() => witness.RememberAsync(cancel), deadline, cancel);
-            if (gap is not null || HasServedSince(_steadyWrites) != false)
-            {
-                return gap;
-            }
-        }
-        while (await AwaitServiceAsync(PauseNanos, deadline, cancel));
-
-        return $"writes did not succeed steadily {Within}";
     }
 
     /// <summary>Takes the primary away until clients have moved, and brings it back.</summary>
@@ -444,32 +424,30 @@ internal sealed class FailoverSeries(
     {
         var since = Now;
         var hasServed = false;
-        while (since < deadline && Now < _executor.EndNanos)
+        for (var before = recording.Recorder.CountWrites(); since < deadline && Now < _executor.EndNanos;)
         {
-            var before = recording.Recorder.CountWrites();
             await recording.Clock.DelayUntilAsync(Now + SecondNanos, cancel);
+            var writes = recording.Recorder.CountWrites();
 
             // At a low rate a second may have no write, which changes nothing.
-            hasServed = HasServedSince(before) ?? hasServed;
+            if (writes != before)
+            {
+                hasServed = ServiceRules.IsServing(writes.Ok - before.Ok, writes.Failed - before.Failed);
+            }
+
             if (!hasServed)
             {
                 since = Now;
             }
             else if (Now - since >= steadyNanos)
             {
-                _steadyWrites = recording.Recorder.CountWrites();
                 return true;
             }
+
+            before = writes;
         }
 
         return false;
-    }
-
-    /// <summary>Judges the writes that have ended since they were counted. Returns null if there are none.</summary>
-    private bool? HasServedSince((long Ok, long Failed) before)
-    {
-        var writes = recording.Recorder.CountWrites();
-        return writes == before ? null : ServiceRules.IsServing(writes.Ok - before.Ok, writes.Failed - before.Failed);
     }
 
     /// <summary>Repeats a check until it returns null. Returns its last clause if the deadline is first.</summary>

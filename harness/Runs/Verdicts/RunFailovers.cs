@@ -19,8 +19,7 @@ internal static class RunFailovers
 
         var faults = found.FaultRows ?? [];
         attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithLateSuccessor(attempt, found.Roles, faults))];
-        var applied = AppliedFault.AllOf(faults, attempts);
-        attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, applied, summary))];
+        attempts = [.. attempts.Select(attempt => FailoverAnalysis.WithOutages(attempt, summary))];
         if (planned == 0)
         {
             attempts = [.. attempts.Where(attempt => !WasBridged(attempt, summary, faults))];

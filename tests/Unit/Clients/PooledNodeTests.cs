@@ -14,27 +14,32 @@ public sealed class PooledNodeTests
     private static CancellationToken Cancel => TestContext.Current.CancellationToken;
 
     [Theory]
-    [InlineData(true, 0, false)]
-    [InlineData(true, 3, true)]
-    [InlineData(false, 0, true)]
-    public void A_standby_is_dialled_again_unless_another_address_has_just_led_to_the_primary(
-        bool otherLeads, int secondsAgo, bool isDialled)
+    [InlineData("primary", 1, 3)]
+    [InlineData("standby", 20, 40)]
+    [InlineData("dead", 20, 40)]
+    public void A_standby_is_dialled_rarely_while_another_address_leads_to_the_primary(
+        string otherRole, int fewest, int most)
     {
-        var logins = 0;
+        var logins = -1;
+        var role = "primary";
         _time.Run(async () =>
         {
-            using var other = Node(() => new Server(() => Task.FromResult(otherLeads ? null : Standby)), () => false);
+            using var other = Node(() => new Server(Role), () => false);
             using var standby = Node(Count, () => other.Leads);
             await other.RoleAsync(Cancel);
-            await Task.Delay(TimeSpan.FromSeconds(secondsAgo), _time, Cancel);
-            for (var probe = 0; probe < 20; probe++)
+            role = otherRole;
+            for (var probe = 0; probe < 100; probe++)
             {
+                await Task.WhenAny(other.RoleAsync(Cancel));
                 await standby.RoleAsync(Cancel);
                 await Task.Delay(TimeSpan.FromMilliseconds(50), _time, Cancel);
             }
         });
 
-        Assert.Equal(isDialled, logins > 1);
+        Assert.InRange(logins, fewest, most);
+
+        Task<StoreFault?> Role() => role == "dead" ? Task.FromCanceled<StoreFault?>(new CancellationToken(true))
+            : Task.FromResult(role == "primary" ? null : Standby);
 
         Server Count()
         {
@@ -44,21 +49,23 @@ public sealed class PooledNodeTests
     }
 
     [Theory]
-    [InlineData(true)]
-    [InlineData(false)]
-    public void An_answer_from_before_a_promotion_does_not_show_that_an_address_has_two_servers(bool isFromBefore)
+    [InlineData(true, true, false)]
+    [InlineData(false, true, true)]
+    [InlineData(false, false, false)]
+    public void Neither_a_promotion_nor_one_of_several_addresses_is_taken_for_a_balancer(
+        bool isFromBefore, bool isOnly, bool isMixed)
     {
         _time.Run(async () =>
         {
             var answer = new TaskCompletionSource<StoreFault?>(TaskCreationOptions.RunContinuationsAsynchronously);
-            using var node = Node(() => new Server(() => answer.Task), () => true);
+            using var node = Node(() => new Server(() => answer.Task), () => true, isOnly);
             var asking = isFromBefore ? node.RoleAsync(Cancel) : null;
             await WriteAsync(node);
             answer.SetResult(Standby);
             await (asking ?? node.RoleAsync(Cancel));
             await WriteAsync(node);
 
-            Assert.Equal(!isFromBefore, node.IsMixed);
+            Assert.Equal(isMixed, node.IsMixed);
         });
     }
 
@@ -71,10 +78,10 @@ public sealed class PooledNodeTests
         await Task.Delay(TimeSpan.FromMilliseconds(10), _time, Cancel);
     }
 
-    private PooledNode<Server> Node(Func<Server> logIn, Func<bool> isPrimaryKnown)
+    private PooledNode<Server> Node(Func<Server> logIn, Func<bool> isPrimaryKnown, bool isOnly = false)
     {
         var address = Guid.NewGuid() + ":0";
-        var options = new ExternalClientOptions { Nodes = [address, "other:0"], Seed = 1 };
+        var options = new ExternalClientOptions { Nodes = isOnly ? [address] : [address, "other:0"], Seed = 1 };
         return new PooledNode<Server>(
             address, _ => Task.FromResult(logIn()), StoreFault.OfConnection, options, new ConnectionUse(), _time)
         {
