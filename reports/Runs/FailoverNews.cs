@@ -37,6 +37,11 @@ internal static class FailoverNews
             : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
         yield return new News(NewsRank.Outage, $"{subject} {effect}") { Title = ChartNames.Sentence(effect) };
+        foreach (Incident early in completed.Where(each => each.DownBeforeNs is not null).Take(1))
+        {
+            yield return new News(NewsRank.Outage, $"The downtime of failover {Units.Count(early.Number)} began "
+                + $"{Units.Nanos(early.DownBeforeNs)} before its {fault}, and so has another cause too");
+        }
     }
 
     /// <summary>Keeps the result of a handover from being taken for that of a failure.</summary>

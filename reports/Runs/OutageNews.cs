@@ -39,7 +39,8 @@ internal static class OutageNews
         if (findings.Downs.Intersect(outages).ToList() is [_, ..] downs)
         {
             string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
-            string subject = OnlyKind(downs) is { } kind ? $"{kind} were {down}" : down;
+            string? kind = OnlyKind(downs) ?? (prefix.Length > 0 ? "reads and writes" : null);
+            string subject = kind is null ? down : $"{kind} were {down}";
             yield return new News(NewsRank.Outage, ChartNames.Sentence($"{prefix}{subject} {Lengths(downs)}"));
         }
 

@@ -15,7 +15,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
     /// <summary>The fault's time, until the cluster was complete again.</summary>
     public Period Time => new(StartNs, Math.Max(HealedNs ?? long.MaxValue / 2, RejoinedNs ?? 0));
 
-    /// <summary>Returns true if an outage began earlier than a request that the fault caught in flight.</summary>
+    /// <summary>Returns true if an outage began more than a second before the fault was requested.</summary>
     public bool CameDuring(Period outage) => outage.From + Outage.CalmNanos < RequestedNs;
 
     public static List<AppliedFault> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
@@ -73,6 +73,10 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
 
     /// <inheritdoc cref="Failover.WritesDownNs"/>
     public long? WritesDownNs => Failover?.WritesDownNs;
+
+    /// <summary>How long an outage had already lasted when the fault came. Null if all was well until then.</summary>
+    public long? DownBeforeNs => Outages.Where(outage => Fault?.CameDuring(Period.Of(outage)) == true)
+        .Max(outage => Fault?.RequestedNs - outage.StartNs);
 
     /// <inheritdoc cref="Failover.LostWrites"/>
     public long? LostWrites => Failover?.LostWrites;

@@ -23,6 +23,9 @@ internal sealed class FailoverSeries(
     private const long SecondNanos = 1_000_000_000;
     private const long PauseNanos = FailoverPlan.PauseNanos;
 
+    /// <summary>Probes that take this long may have met an outage, or disturbed the load with their logins.</summary>
+    private const long SlowProbesNanos = 250_000_000;
+
     /// <summary>The rounds that count, by the ids of their faults.</summary>
     private readonly SortedDictionary<int, Failover> _attempts = [];
 
@@ -122,7 +125,7 @@ internal sealed class FailoverSeries(
             return null;
         }
 
-        if (await PollAsync(() => witness.RememberAsync(cancel), NewDeadline(), cancel) is { } gap)
+        if (await RememberAsync(cancel) is { } gap)
         {
             return gap;
         }
@@ -170,6 +173,30 @@ internal sealed class FailoverSeries(
         }
 
         return null;
+    }
+
+    /// <summary>Notes the state before a fault. If that takes long, writes must prove to be steady again.</summary>
+    private async Task<string?> RememberAsync(CancellationToken cancel)
+    {
+        var deadline = NewDeadline();
+        do
+        {
+            var from = Now;
+            var gap = await PollAsync(() => witness.RememberAsync(cancel), deadline, cancel);
+            if (gap is not null || Now - from < SlowProbesNanos)
+            {
+                return gap;
+            }
+
+            // With this deadline, only the next second counts.
+            if (await AwaitServiceAsync(SecondNanos, Now + (SecondNanos / 2), cancel))
+            {
+                return null;
+            }
+        }
+        while (await AwaitServiceAsync(PauseNanos, deadline, cancel));
+
+        return $"writes did not succeed steadily {Within}";
     }
 
     /// <summary>Takes the primary away until clients have moved, and brings it back.</summary>

@@ -1,3 +1,4 @@
+using System.Text.RegularExpressions;
 using Testbed.Checker;
 using Testbed.Harness;
 using Testbed.Harness.Machine;
@@ -396,13 +397,15 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Matches($@"\n1 +n0 +n1 +(about )?{Units.Nanos(down)} ", SummaryForms.ForScreen(run.Run, 100));
     }
 
-    [Fact]
-    public void No_failover_begins_while_writes_fail_that_began_to_fail_during_the_last_probes()
+    [Theory]
+    [InlineData(10)]
+    [InlineData(11.9)]
+    public void No_failover_begins_while_writes_fail_that_began_to_fail_during_the_last_probes(double from)
     {
         var begun = _time.GetTimestamp();
         var says = _host.Says;
         _host.Says = node => Seconds() is > 4 and < 12 ? new() { ["role"] = "follower" } : says(node);
-        _store.Serves = () => Leader() is not null && Seconds() is < 10 or > 13;
+        _store.Serves = () => Leader() is not null && (Seconds() < from || Seconds() > 13);
 
         var summary = Run("--failovers=1").Summary;
 
@@ -414,17 +417,18 @@ public sealed class FailoverRunTests : IDisposable
         double Seconds() => _time.GetElapsedTime(begun).TotalSeconds;
     }
 
-    [Fact]
-    public void A_failover_does_not_count_the_time_for_which_writes_were_down_before_its_fault()
+    [Theory]
+    [InlineData(0, false)]
+    [InlineData(5, true)]
+    public void A_downtime_that_began_before_its_fault_is_named_as_such(int seconds, bool isNamed)
     {
-        var begun = _time.GetTimestamp();
-        _store.Serves = () => Leader() is not null
-            && (_leader > 0 || _time.GetElapsedTime(begun) < TimeSpan.FromSeconds(5));
+        var run = Run("--failovers=1").Run;
+        var outage = run.Summary.Outages![0];
+        outage = outage with { StartNs = outage.StartNs - (seconds * Second) };
 
-        var summary = Run("--workload=set", "--duration=16s", "--fault=kill:leader@8s for 4s").Summary;
+        var headline = RunHeadline.Of(new Findings(run with { Summary = run.Summary with { Outages = [outage] } }));
 
-        Assert.InRange(Assert.Single(summary.Outages!).WriteNs / 1e9, 5, 7);
-        Assert.InRange(Assert.Single(summary.Failovers!.Attempts).WritesDownNs!.Value / 1e9, 1.9, 2.1);
+        Assert.Equal(isNamed, Regex.IsMatch(headline.Whole, @"failover 1 began [45]\.\d+ s before its kill"));
     }
 
     [Theory]
