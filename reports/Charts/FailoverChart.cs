@@ -115,7 +115,7 @@ internal static class FailoverChart
     private static TextMark Beside(TextMark label, double dot, Axis time)
     {
         double radius = (time.Max - time.Min) * DotShare;
-        bool isClear = dot + radius < label.X || TextRow.HasRoom(label with { Until = dot - radius }, time);
+        bool isClear = dot + radius < label.X || TextRoom.Fits(label with { Until = dot - radius }, time);
         return isClear ? label : label with { X = dot + radius };
     }
 }

@@ -243,7 +243,7 @@ internal sealed class TimeFrame
 
     /// <summary>Estimates the width of a label in seconds on the time axis.</summary>
     private double Seconds(string text) =>
-        ((text.Length * 6.2) + 6) * (X.Max - X.Min) / (Chart.Width - 100);
+        (TextRoom.Length(text) + 6) * (X.Max - X.Min) / (Chart.Width - 100);
 
     /// <summary>Returns the time of day at which the measurement began, or null if the run's clock has gaps.</summary>
     private static DateTimeOffset? ZeroUtc(Findings findings)

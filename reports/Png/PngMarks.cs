@@ -27,7 +27,7 @@ internal static class PngMarks
             case WhiskerMark whisker:
                 Whisker(plot, whisker, panel);
                 break;
-            case TextMark text when text.IsAbove || (text.NeedsRoom && !TextRow.HasRoom(text, panel.X)):
+            case TextMark text when text.IsAbove || (text.NeedsRoom && !TextRoom.Fits(text, panel.X)):
                 break;
             case TextMark text:
                 Text(plot, text);
