@@ -37,6 +37,10 @@ internal static class ReplicaCheck
         run.Replicas is { State: ReplicaState.NotCompared, AgreeWithoutLocalReads: false } replicas
         && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
 
+    /// <summary>Returns true if the addresses are proxies for one server, which would always equal itself.</summary>
+    public static bool AreOneServer(IEnumerable<NodeRow> samples) =>
+        samples.Select(sample => sample.Seen.Identity).Distinct().ToList() is [{ Length: > 0 }];
+
     /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
     public static async Task<ReplicaComparison> RunAsync(
         StoreFacts store, FaultSettings faults, bool hasSilentReplicas, ICluster cluster, LoadSource load,
@@ -77,6 +81,11 @@ internal static class ReplicaCheck
 
         var all = Enumerable.Range(0, holders).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
+        if (AreOneServer(samples))
+        {
+            return ReplicaComparison.NotCompared("all addresses lead to the same server");
+        }
+
         var statuses = system.BuiltIn is { ChangesMembers: true }
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;

@@ -3,7 +3,9 @@ using System.Text;
 using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Runs.Steps;
+using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
+using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 using Testbed.Workloads;
@@ -36,6 +38,19 @@ public sealed class ReplicaTests
             """);
 
         Assert.Equal(waits, ReplicaCheck.MayChangeData(new TestRun { Described = store }, isPinned));
+    }
+
+    [Theory]
+    [InlineData("a", "a", true)]
+    [InlineData("a", "b", false)]
+    [InlineData("a", "", false)]
+    [InlineData("", "", false)]
+    public void Two_addresses_of_one_server_are_no_replicas(string one, string other, bool areOne)
+    {
+        var samples = new[] { one, other }.Select(identity => NodeStatus.Row(
+            "n", "up", default, NodeStatus.Of(new RoleObservation(NodeRole.Primary) { Identity = identity })));
+
+        Assert.Equal(areOne, ReplicaCheck.AreOneServer(samples));
     }
 
     [Fact]
