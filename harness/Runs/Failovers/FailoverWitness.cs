@@ -83,7 +83,10 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         // servers that are writable all along.
         var doAllClaim = _claimants == cluster.Count && !store.System.Facts.IsSharded;
         var hasWritableReplica = statuses.Any(status => status!.Seen.Link is { IsWritable: true });
-        _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim);
+
+        // Proxies stay proxies, although in a later round a probe's old connection may lead to the former primary.
+        var wereProxies = _seesOnlyAddresses && _usesServers;
+        _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim || wereProxies);
         _usesServers = (_seesOnlyAddresses || doAllClaim || hasWritableReplica)
             && _servers is not null && await _servers.RememberAsync(cancel);
         if (_seesOnlyAddresses && !_usesServers)
@@ -141,9 +144,10 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
-        if (_claimants > 0 && Claimants() is var rivals && rivals.Count > _claimants)
+        var rivals = roles.Timeline.ClaimantsAt(roles.NowNanos);
+        if (_claimants > 0 && rivals.Count > _claimants)
         {
-            return $"{string.Join(" and ", rivals.Select(LinkPlan.NodeName).Select(Shown))} each say that they are the primary";
+            return $"{string.Join(" and ", rivals.Select(Shown))} each say that they are the primary";
         }
 
         if (_replicas is not > 0)

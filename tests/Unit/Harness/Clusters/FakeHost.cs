@@ -3,6 +3,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
 using Testbed.Injectors;
+using Testbed.Operations;
 
 namespace Testbed.Tests.Unit.Clusters;
 
@@ -44,6 +45,9 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
 
     /// <summary>Added to the status of every node, or in place of what it says.</summary>
     public Func<int, Dictionary<string, string>> Says { get; set; } = _ => [];
+
+    /// <summary>Replaces a node's status with that of an external store, unless it returns null.</summary>
+    public Func<int, RoleObservation?> Observes { get; set; } = _ => null;
 
     /// <summary>CPU seconds so far; those of the real machine mean nothing in virtual time.</summary>
     public Func<CpuReading> Cpu { get; set; } = () => new CpuReading(0, null, null, null);
@@ -111,6 +115,11 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
     {
         var node = Array.IndexOf(_addresses, address);
         var leader = Enumerable.Range(0, _addresses.Length).Prepend(Leader).FirstOrDefault(IsServing);
+        if (Observes(node) is { } seen && IsServing(node))
+        {
+            return Task.FromResult<NodeStatus?>(NodeStatus.Of(seen));
+        }
+
         var status = Says(node);
         status.TryAdd("role", node == leader ? "leader" : "follower");
         status.TryAdd("caught_up", "1");

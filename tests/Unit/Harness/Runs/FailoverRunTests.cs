@@ -462,6 +462,19 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Equal(isBehindDot, label.X > seenAfter);
     }
 
+    [Theory]
+    [InlineData("one", 1)]
+    [InlineData("two", 0)]
+    public void Two_addresses_of_the_new_primary_are_no_rivals(string identityOfN2, int rejoined)
+    {
+        _host.Observes = node => Leader() == 1 && node > 0
+            ? new RoleObservation(NodeRole.Primary) { Identity = node == 1 ? "one" : identityOfN2 } : null;
+
+        var attempts = Run("--failovers=1").Summary.Failovers!.Attempts;
+
+        Assert.Equal(rejoined, attempts.Count(each => each.RejoinedNs is not null));
+    }
+
     [Fact]
     public void A_paused_primary_is_replaced_and_resumed_without_a_restart()
     {
