@@ -7,6 +7,7 @@ using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;
@@ -38,8 +39,8 @@ internal static class ReplicaCheck
         && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
 
     /// <summary>Returns true if the addresses are proxies for one server, which would always equal itself.</summary>
-    public static bool AreOneServer(IEnumerable<NodeRow> samples) =>
-        samples.Select(sample => sample.Seen.Identity).Distinct().ToList() is [{ Length: > 0 }];
+    public static bool AreOneServer(IEnumerable<ServerDescription> servers) =>
+        servers.Select(server => server.Process.Value).Distinct().ToList() is [{ Length: > 0 }];
 
     /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
     public static async Task<ReplicaComparison> RunAsync(
@@ -79,13 +80,18 @@ internal static class ReplicaCheck
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
         }
 
-        var all = Enumerable.Range(0, holders).ToList();
-        var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
-        if (AreOneServer(samples))
+        if (store is { IsAttached: true, Containers: null })
         {
-            return ReplicaComparison.NotCompared("all addresses lead to the same server");
+            // These use new connections, because a proxy may have left those of the probes on a former primary.
+            var servers = addresses.Select(address => system.DescribeServerAsync(address, Detail.Role, cancel));
+            if (AreOneServer(await Task.WhenAll(servers)))
+            {
+                return ReplicaComparison.NotCompared("all addresses lead to the same server");
+            }
         }
 
+        var all = Enumerable.Range(0, holders).ToList();
+        var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
         var statuses = system.BuiltIn is { ChangesMembers: true }
             ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;

@@ -3,9 +3,7 @@ using System.Text;
 using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Runs.Steps;
-using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
-using Testbed.Operations;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 using Testbed.Workloads;
@@ -43,14 +41,11 @@ public sealed class ReplicaTests
     [Theory]
     [InlineData("a", "a", true)]
     [InlineData("a", "b", false)]
-    [InlineData("a", "", false)]
-    [InlineData("", "", false)]
-    public void Two_addresses_of_one_server_are_no_replicas(string one, string other, bool areOne)
+    [InlineData("a", null, false)]
+    [InlineData(null, null, false)]
+    public void Two_addresses_of_one_server_are_no_replicas(string? one, string? other, bool areOne)
     {
-        var samples = new[] { one, other }.Select(identity => NodeStatus.Row(
-            "n", "up", default, NodeStatus.Of(new RoleObservation(NodeRole.Primary) { Identity = identity })));
-
-        Assert.Equal(areOne, ReplicaCheck.AreOneServer(samples));
+        Assert.Equal(areOne, ReplicaCheck.AreOneServer([new() { Process = one }, new() { Process = other }]));
     }
 
     [Fact]
