@@ -74,7 +74,7 @@ internal sealed class Relay : IDisposable
     /// <summary>Refuses new connections until <see cref="Listen"/> is called, but keeps the port.</summary>
     public void Refuse()
     {
-        _listener.Dispose();
+        using var former = _listener;
         _listener = Bind(IPEndPoint.Parse(Address));
     }
 
@@ -93,6 +93,10 @@ internal sealed class Relay : IDisposable
     private static Socket Bind(IPEndPoint address)
     {
         var socket = new Socket(address.AddressFamily, SocketType.Stream, ProtocolType.Tcp);
+
+        // Two sockets share the port for a moment, because a port that is closed first can be taken by another test, or
+        // stay in use by a child process that is just starting.
+        socket.SetSocketOption(SocketOptionLevel.Socket, SocketOptionName.ReuseAddress, true);
         socket.Bind(address);
         return socket;
     }
