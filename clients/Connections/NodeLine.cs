@@ -228,8 +228,10 @@ internal sealed class NodeLine<T> : IDisposable
         }
 
         // Late responses show that the ping is waiting behind a backlog, which any new connection would overtake.
+        // They may have come before the ping, if the server then serves other connections for a while.
         var heard = held.Connection.HeardAt;
-        if (heard > pinged && _time.GetElapsedTime(heard) < ConnectionPolicy.BacklogPatience)
+        var isLate = heard > Math.Min(pinged, Volatile.Read(ref _askedAt));
+        if (isLate && _time.GetElapsedTime(heard) < ConnectionPolicy.BacklogPatience)
         {
             return false;
         }

@@ -247,6 +247,27 @@ public sealed class ConnectionPolicyTests
     }
 
     [Theory]
+    [InlineData(10)]
+    [InlineData(150)]
+    [InlineData(290)]
+    public void A_late_response_protects_a_connection_for_a_while_whether_it_comes_before_or_after_the_ping(int millis)
+    {
+        var time = new VirtualClock();
+        time.Run(async () =>
+        {
+            using var line = new NodeLine<Backlogged>(_ => Task.FromResult(new Backlogged()), TimeSpan.Zero, time);
+            var old = await line.ConnectAsync();
+
+            line.Asked();
+            await Task.Delay(TimeSpan.FromMilliseconds(millis), time, Cancel);
+            old.HeardAt = time.GetTimestamp();
+            await old.Closed.Task;
+
+            Assert.InRange(time.GetElapsedTime(old.HeardAt).TotalMilliseconds, 1000, 1200);
+        });
+    }
+
+    [Theory]
     [InlineData(1, 0)]
     [InlineData(2, 250)]
     public void After_a_failover_an_empty_pool_does_not_wait_for_logins_that_hang(int hanging, int maxMillis)
@@ -312,6 +333,18 @@ public sealed class ConnectionPolicyTests
     }
 
     private void Pass(int millis) => _time.Advance(TimeSpan.FromMilliseconds(millis));
+
+    /// <summary>A connection whose ping waits behind other requests for ever.</summary>
+    private sealed class Backlogged : IConnection
+    {
+        public long HeardAt { get; set; } = long.MinValue;
+
+        public TaskCompletionSource Closed { get; } = new();
+
+        public Task PingAsync() => new TaskCompletionSource().Task;
+
+        public void Close() => Closed.TrySetResult();
+    }
 
     /// <summary>A connection whose requests end at once, but which never answers a ping.</summary>
     private sealed class Scripted : PooledConnection
