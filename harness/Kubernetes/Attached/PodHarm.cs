@@ -7,28 +7,6 @@ using Testbed.Harness.Kubernetes.Pods;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 
-/// <summary>The file system of a running container.</summary>
-/// <param name="Mounts">The paths of its writable mounts.</param>
-/// <param name="Used">The open files of its processes, apart from shell scripts, as far as they can be seen.</param>
-internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used)
-{
-    /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>
-    public static PodFiles Parse(string mounts, string links) => new(
-        [
-            .. from line in mounts.Split('\n')
-               let columns = line.Split(' ')
-               where columns is [_, _, _, ['r', 'w', ..], ..]
-               select columns[1].Replace(@"\040", " ", StringComparison.Ordinal),
-        ],
-        [
-            // A shell keeps its script open, which an init container may have copied into an empty directory.
-            .. from line in links.Split('\n')
-               let path = line.Split(" -> ")[^1]
-               where path.StartsWith('/') && !path.EndsWith(".sh", StringComparison.Ordinal)
-               select path,
-        ]);
-}
-
 /// <summary>
 /// Refuses the faults that would do lasting harm to a user's Pod, or would not be what their name says.
 /// </summary>
@@ -148,9 +126,12 @@ internal static class PodHarm
         // Without the directory, the data may be in any volume that is not meant for sockets, logs or temporary files.
         var candidates = mounts.FindAll(mount => !DataPlaces.IsTemporary(mount.Path)
             && !DataPlaces.IsScratch(mount.Path) && !DataPlaces.IsIn(mount.Path, "/var/log"));
-        if (candidates.Intersect((files?.Used ?? []).Select(MountOf)).ToList() is [_, ..] used)
+
+        // A server may keep its data files closed, so only a file that it writes can clear the volumes that it does not
+        // use.
+        if (files is not null && files.Written.Select(MountOf).Any(candidates.Contains))
         {
-            candidates = used;
+            candidates = [.. candidates.Intersect(files.Used.Select(MountOf))];
         }
 
         if (candidates.Count == 0)

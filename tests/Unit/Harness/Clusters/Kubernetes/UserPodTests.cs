@@ -93,7 +93,10 @@ public sealed class UserPodTests
     [InlineData(null, "/data/db", "/data/db/log", "its files in /data/db")]
     [InlineData(null, "/data/db", "/data/db/dump\nl-wx------ 1 -> /data/log", "its files in /data/db")]
     [InlineData(null, "/data/db", "", "its files in /data/db")]
-    [InlineData(null, "/data/db", "/data/log", null)]
+    [InlineData(null, "/data/db", "/data/tls.key", "its files in /data/db")]
+    [InlineData(null, "/data/db", "/data/tls.key\nl-wx------ 1 -> /data/server.log", "its files in /data/db")]
+    [InlineData(null, "/data/db", "/data/tls.key\nl-wx------ 1 -> /dev/null", "its files in /data/db")]
+    [InlineData(null, "/data/db", "/data/tls.key\nlrwx------ 1 -> /data/table", null)]
     [InlineData(null, "/etc/hosts", "/data/log", null)]
     public void The_real_mounts_and_the_open_files_show_where_the_data_are(
         string? data, string mount, string open, string? why)
