@@ -2,6 +2,7 @@ using Testbed.Checker;
 using Testbed.Clients;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Load;
 using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
@@ -38,9 +39,26 @@ internal static class ReplicaCheck
         run.Replicas is { State: ReplicaState.NotCompared, AgreeWithoutLocalReads: false } replicas
         && replicas.Gaps.Count(gap => gap.Kind == ReplicaGapKind.Silent) >= Math.Max(1, run.Nodes.Count - 1);
 
-    /// <summary>Returns true if the addresses are proxies for one server, which would always equal itself.</summary>
-    public static bool AreOneServer(IEnumerable<ServerDescription> servers) =>
-        servers.Select(server => server.Process.Value).Distinct().ToList() is [{ Length: > 0 }];
+    /// <summary>Counts each server once, since several addresses may lead to one, which always equals itself.</summary>
+    /// <param name="processes">The process that each of the compared nodes names.</param>
+    public static ReplicaComparison OfDistinctServers(ReplicaComparison equal, IReadOnlyList<Fact<string>> processes)
+    {
+        if (processes.All(process => process.Why is { Gap: not Gap.Unreachable }))
+        {
+            return equal;
+        }
+
+        var servers = equal.Nodes.Zip(processes, (node, process) => (Node: node, Process: process.Value))
+            .DistinctBy(server => server.Process ?? server.Node).ToList();
+        if (servers.Count(server => server.Process is not null) >= 2)
+        {
+            return equal with { Nodes = [.. servers.Select(server => server.Node)] };
+        }
+
+        var why = servers.Count == 1 ? "the addresses lead to the same server"
+            : "a server did not identify itself, so the addresses may lead to the same one";
+        return equal with { State = ReplicaState.NotCompared, WhyNot = why, Nodes = [], Keys = 0 };
+    }
 
     /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
     public static async Task<ReplicaComparison> RunAsync(
@@ -80,16 +98,6 @@ internal static class ReplicaCheck
             return ReplicaComparison.NotCompared("only one node answered reads in the trial round");
         }
 
-        if (store is { IsAttached: true, Containers: null })
-        {
-            // These use new connections, because a proxy may have left those of the probes on a former primary.
-            var servers = addresses.Select(address => system.DescribeServerAsync(address, Detail.Role, cancel));
-            if (AreOneServer(await Task.WhenAll(servers)))
-            {
-                return ReplicaComparison.NotCompared("all addresses lead to the same server");
-            }
-        }
-
         var all = Enumerable.Range(0, holders).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
         var statuses = system.BuiltIn is { ChangesMembers: true }
@@ -112,6 +120,7 @@ internal static class ReplicaCheck
         await using var own = !isBehindProxy ? null : new Connections(
             0, load.Client.Options with { Nodes = addresses }, clock.Time,
             options => system.Client.Connect(options, store.Settings));
+        ReplicaComparison comparison;
         try
         {
             var read = probes is null
@@ -124,7 +133,7 @@ internal static class ReplicaCheck
             var shards = store.Containers is { Writers: WriterLayout.Sharded } found ? found.Nodes.Take(holders) : null;
             var comparer = new ReplicaComparer(
                 read, load.Own.Spec, clock) { Shards = shards?.Select(node => node.Group).ToList() };
-            return await comparer.CompareAsync(gaps, load.Own.WrittenKeys, settle, cancel);
+            comparison = await comparer.CompareAsync(gaps, load.Own.WrittenKeys, settle, cancel);
         }
         finally
         {
@@ -134,6 +143,17 @@ internal static class ReplicaCheck
                 load.Client.CloseIdle();
             }
         }
+
+        if (comparison.State != ReplicaState.Equal || store is not { IsAttached: true, Containers: null })
+        {
+            return comparison;
+        }
+
+        // These use new connections, because a proxy may have left those of the probes on a former primary.
+        var asked = all.Where(node => comparison.Nodes.Contains(LinkPlan.NodeName(node)));
+        var servers = await Task.WhenAll(
+            asked.Select(node => system.DescribeServerAsync(addresses[node], Detail.Role, cancel)));
+        return OfDistinctServers(comparison, [.. servers.Select(server => server.Process)]);
     }
 
     /// <summary>

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text;
+using Testbed.Clients;
 using Testbed.Harness.Load.Replicas;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Runs.Steps;
@@ -39,13 +40,28 @@ public sealed class ReplicaTests
     }
 
     [Theory]
-    [InlineData("a", "a", true)]
-    [InlineData("a", "b", false)]
-    [InlineData("a", null, false)]
-    [InlineData(null, null, false)]
-    public void Two_addresses_of_one_server_are_no_replicas(string? one, string? other, bool areOne)
+    [InlineData("ab", "n0 n1")]
+    [InlineData("aab", "n0 n2")]
+    [InlineData("a?b", "n0 n1 n2")]
+    [InlineData("--", "n0 n1")]
+    [InlineData("aa", "the addresses lead to the same server")]
+    [InlineData("a?", "a server did not identify itself")]
+    [InlineData("aa-", "a server did not identify itself")]
+    [InlineData("??", "a server did not identify itself")]
+    public void Replicas_are_equal_only_if_two_servers_were_compared(string servers, string expected)
     {
-        Assert.Equal(areOne, ReplicaCheck.AreOneServer([new() { Process = one }, new() { Process = other }]));
+        var equal = new ReplicaComparison(ReplicaState.Equal) { Nodes = [.. servers.Select((_, node) => $"n{node}")] };
+        var processes = servers.Select(Fact<string> (server) => server switch
+        {
+            '?' => new Unknown(Gap.Unreachable, "no response"),
+            '-' => Unknown.NotReported,
+            _ => $"{server}",
+        });
+
+        var result = ReplicaCheck.OfDistinctServers(equal, [.. processes]);
+
+        var found = result.State == ReplicaState.Equal ? string.Join(' ', result.Nodes) : result.WhyNot!.Split(',')[0];
+        Assert.Equal(expected, found);
     }
 
     [Fact]
