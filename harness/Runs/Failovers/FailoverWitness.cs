@@ -25,7 +25,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
     private bool _seesOnlyAddresses;
     private bool _usesServers;
-    private int _claimants;
+    private bool _areProxies;
+    private int _claimingServers;
     private int? _replicas;
     private long _rememberedNanos;
 
@@ -71,8 +72,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         var hasRoles = FailoverPlan.HasRoles(store);
         _rememberedNanos = roles.NowNanos;
         Primaries = hasRoles ? Claimants() : [];
-        _claimants = Primaries.Count;
-        if (hasRoles && _claimants == 0)
+        _claimingServers = hasRoles ? roles.Timeline.ClaimantsAt(_rememberedNanos).Count : 0;
+        if (hasRoles && Primaries.Count == 0)
         {
             var why = statuses.Select(status => status!.Seen.Why).FirstOrDefault(each => each is not null);
             var detail = why is null ? "" : $" ({TableLayout.Printable(store.System.Redact(why))})";
@@ -81,12 +82,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // If every address claims to lead, they may all be proxies for one server. A proxy may also switch between
         // servers that are writable all along.
-        var doAllClaim = _claimants == cluster.Count && !store.System.Facts.IsSharded;
+        var doAllClaim = Primaries.Count == cluster.Count && !store.System.Facts.IsSharded;
         var hasWritableReplica = statuses.Any(status => status!.Seen.Link is { IsWritable: true });
-
-        // Proxies stay proxies, although in a later round a probe's old connection may lead to the former primary.
-        var wereProxies = _seesOnlyAddresses && _usesServers;
-        _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim || wereProxies);
+        _seesOnlyAddresses = isTriggered && (!hasRoles || doAllClaim || _areProxies);
         _usesServers = (_seesOnlyAddresses || doAllClaim || hasWritableReplica)
             && _servers is not null && await _servers.RememberAsync(cancel);
         if (_seesOnlyAddresses && !_usesServers)
@@ -94,6 +92,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
             return $"the server at {string.Join(" or ", cluster.Addresses)} does not say which server takes the writes";
         }
 
+        // Proxies stay proxies, although in a later round a probe's old connection may lead to the former primary.
+        _areProxies = _seesOnlyAddresses;
         if (doAllClaim && !isTriggered)
         {
             Primaries = [.. Primaries.Where(node => _servers?.WasWriting(statuses[node]!.Seen.Identity) == true)];
@@ -145,7 +145,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
         var rivals = roles.Timeline.ClaimantsAt(roles.NowNanos);
-        if (_claimants > 0 && rivals.Count > _claimants)
+        if (_claimingServers > 0 && rivals.Count > _claimingServers)
         {
             return $"{string.Join(" and ", rivals.Select(Shown))} each say that they are the primary";
         }
