@@ -65,7 +65,8 @@ internal static class PhaseValues
 
         var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
         long hidden = nanos(down) == 0 ? 0 : run.Outages?.Sum(outage => outage.HiddenNs) ?? 0;
-        return LowerBound(value, nanos(down) + Math.Max(hidden, run.BlindNs ?? 0), Hidden);
+        long blind = run.Blind?.Sum(period => period.LengthNs) ?? 0;
+        return LowerBound(value, nanos(down) + Math.Max(hidden, blind), Hidden);
     }
 
     public static MetricValue WorstOutage(Summary run)
@@ -97,11 +98,10 @@ internal static class PhaseValues
 
         IEnumerable<long> possible =
         [
-            run.LongestBlindNs ?? 0,
+            .. (run.Blind ?? []).Select(period => period.LengthNs),
             .. outages.Select(outage => outage.LengthNs + outage.HiddenNs),
             .. beside.Select(outage => outage.LengthNs + outage.HiddenNs),
-            .. Incidents.Of(run, []).Where(each => each.IsCompletedFailover)
-                .Select(each => (each.WritesDownNs ?? 0) + each.HiddenNs),
+            .. Incidents.Of(run, []).Where(each => each.IsCompletedFailover).Select(each => each.MaxWritesDownNs),
         ];
         return LowerBound(value, possible.DefaultIfEmpty().Max(), Hidden);
     }

@@ -78,7 +78,7 @@ internal static class FailoverChart
             double y = attempts.Count - i;
             ticks.Add(new Tick(y, Units.Count(failover.Number)));
             marks.AddRange(failover.Outages.Select(outage =>
-                new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.4, y + 0.4, Tone.Vermilion)
+                new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.4, y + 0.4, Tone.Purple)
                 {
                     Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.45,
                 }));
@@ -107,7 +107,7 @@ internal static class FailoverChart
             Y = new Axis("failover", 0.4, attempts.Count + 0.6, ticks) { Grid = false },
             Height = Math.Max(40, 20 * attempts.Count),
             Marks = marks,
-            Legend = [new(Outages, Tone.Vermilion, LegendShape.Box), new(Takeovers, Tone.Ink, LegendShape.Dot)],
+            Legend = [new(Outages, Tone.Purple, LegendShape.Box), new(Takeovers, Tone.Ink, LegendShape.Dot)],
         };
     }
 

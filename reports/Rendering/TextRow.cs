@@ -11,8 +11,15 @@ internal sealed class TextRow
     /// Returns the class attribute that hides a label where it does not fit its interval, or an empty string if it
     /// always fits.
     /// </summary>
-    public static string ClassOf(TextMark text, Axis axis) => !TextRoom.Fits(text, axis) ? " class=\"h\""
-        : TextRoom.Fits(text, axis, Narrow) ? "" : " class=\"w\"";
+    public static string ClassOf(TextMark text, Axis axis)
+    {
+        if (!TextRoom.Fits(text, axis))
+        {
+            return " class=\"h\"";
+        }
+
+        return TextRoom.Fits(text, axis, Narrow) ? "" : " class=\"w\"";
+    }
 
     /// <summary>
     /// Adds a label to the row, from left to right. Returns the class attribute that hides it on narrow screens if it

@@ -31,10 +31,8 @@ internal static class FailoverNews
         Outage[] outages = [.. completed.SelectMany(each => each.Outages)];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = completed.All(each => each.IsStall) ? "waited" : "were down";
-        string bound = completed.Any(each => each.IsLowerBound) ? "at least " : "";
-        string worst = bound + Units.Nanos(series.WorstWritesDownNs);
-        string lengths = completed.Count == 1 ? worst
-            : $"{Units.Nanos(series.MedianWritesDownNs)} (median), and {worst} at worst";
+        string worst = IncidentText.Worst(findings);
+        string lengths = completed.Count == 1 ? worst : $"{IncidentText.Median(findings)} (median), and {worst} at worst";
         string effect = series.WorstWritesDownNs is null ? "no write was affected" : $"{some}writes {verb} for {lengths}";
         yield return new News(NewsRank.Outage, $"{subject} {effect}") { Title = ChartNames.Sentence(effect) };
         foreach (Incident early in completed.Where(each => each.DownBeforeNs is not null).Take(1))

@@ -12,18 +12,21 @@ internal static class OutageBlocks
         IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run);
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
-            .Number("length", OutageText.Length)
-            .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}")
+            .Number("length", o => OutageText.Qualified(o.LengthNs, o))
+            .Number("possible", OutageText.Range)
+            .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}{OutageText.Ends(o)}")
             .Text("not answering", o => string.Join(", ", o.Nodes.Select(node => NodeNames.Of(findings.Run, node))))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         Labelled sentences = new(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]);
+        string[] hidden = findings.Outages.Any(outage => outage.HiddenNs > 0)
+            ? ["\"at least\" means that the harness could not observe the store just before or after that time"] : [];
         return new Section(findings.Stalls.Count == 0 ? "Downtime" : "Downtime and waits",
             new LabelledList(sentences) { In = Media.Brief },
             rows with { In = Media.Page },
-            new Paragraphs([.. Omitted(findings, MaxRows), .. Remarks(findings)]) { In = Media.Page },
+            new Paragraphs([.. Omitted(findings, MaxRows), .. hidden, .. Remarks(findings)]) { In = Media.Page },
             Latencies(findings.Run.Summary.OutsideOutages ?? []));
     }
 

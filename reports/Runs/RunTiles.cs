@@ -32,14 +32,12 @@ internal static class RunTiles
 
     private static IEnumerable<KeyTile> WritesDown(Findings findings)
     {
-        FailoverMetrics series = findings.Series!;
-        if (series.WorstWritesDownNs is long worst)
+        if (findings.Series!.WorstWritesDownNs is not null)
         {
             IReadOnlyList<Incident> completed = findings.CompletedFailovers;
             string name = completed.All(each => each.IsStall) ? "longest wait" : "downtime";
-            string bound = completed.Any(each => each.IsLowerBound) ? "at least " : "";
-            string context = completed.Count > 1 ? $"median; {bound}{Units.Nanos(worst)} at worst" : bound.Trim();
-            yield return new KeyTile(name, Units.Nanos(series.MedianWritesDownNs), context);
+            string context = completed.Count > 1 ? $"median; {IncidentText.Worst(findings)} at worst" : "";
+            yield return new KeyTile(name, IncidentText.Median(findings), context);
         }
     }
 

@@ -6,17 +6,14 @@ namespace Testbed.Reports;
 internal static class IncidentText
 {
     /// <summary>Returns how long writes were down, and says if that is a lower bound or an estimate.</summary>
-    public static string WritesDown(Incident failover)
-    {
-        string length = Units.Nanos(failover.WritesDownNs);
-        if (failover.IsLowerBound)
-        {
-            return "at least " + length;
-        }
+    public static string WritesDown(Incident failover) =>
+        OutageText.Qualified(failover.WritesDownNs, failover.IsLowerBound, IsEstimate(failover));
 
-        bool isJoined = failover.Outages.Count > 1 && failover.Outages.Any(piece => piece.IsPartial);
-        return isJoined || failover.Outages.Take(1).Any(OutageText.IsUncertain) ? "about " + length : length;
-    }
+    public static string Median(Findings findings) =>
+        OfRanks(findings, findings.Series!.MedianWritesDownNs, count => [(count - 1) / 2, count / 2]);
+
+    public static string Worst(Findings findings) =>
+        OfRanks(findings, findings.Series!.WorstWritesDownNs, count => [count - 1]);
 
     /// <summary>Returns a chart's label, such as "1.20 s, 3 writes lost".</summary>
     public static string Label(Incident failover, Findings findings)
@@ -29,5 +26,23 @@ internal static class IncidentText
         string bound = findings.Run.Summary.Check.IsLossExact ? "" : "at least ";
         string whose = findings.Run.Summary.App is null ? "" : " of the harness";
         return $"{WritesDown(failover)}, {bound}{Units.Count(lost, "write")}{whose} lost";
+    }
+
+    /// <summary>A figure of a series is a lower bound only if the hidden time could raise it.</summary>
+    /// <param name="ranksOf">Returns the positions among the sorted downtimes that give the figure.</param>
+    private static string OfRanks(Findings findings, long? nanos, Func<int, int[]> ranksOf)
+    {
+        IEnumerable<Incident> timed = findings.CompletedFailovers.Where(each => each.WritesDownNs is not null);
+        List<Incident> sorted = [.. timed.OrderBy(each => each.WritesDownNs)];
+        List<long> possible = [.. sorted.Select(each => each.MaxWritesDownNs).Order()];
+        int[] ranks = sorted.Count == 0 ? [] : ranksOf(sorted.Count);
+        bool isLowerBound = ranks.Any(rank => possible[rank] > sorted[rank].WritesDownNs);
+        return OutageText.Qualified(nanos, isLowerBound, ranks.Any(rank => IsEstimate(sorted[rank])));
+    }
+
+    private static bool IsEstimate(Incident failover)
+    {
+        bool isJoined = failover.Outages.Count > 1 && failover.Outages.Any(piece => piece.IsPartial);
+        return isJoined || failover.Blind.Count > 0 || failover.Outages.Take(1).Any(OutageText.IsUncertain);
     }
 }

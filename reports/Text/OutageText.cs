@@ -104,18 +104,51 @@ public static class OutageText
 
     internal static string Length(Outage outage)
     {
-        string length = Units.Nanos(outage.LengthNs);
+        string length = Qualified(outage.LengthNs, outage.HiddenNs > 0, IsUncertain(outage));
         if (outage.HiddenNs > 0)
         {
-            length = $"at least {length} (the harness could not observe another {Units.Nanos(outage.HiddenNs)})";
+            length += $" (the harness could not observe another {Units.Nanos(outage.HiddenNs)})";
         }
         else if (IsUncertain(outage))
         {
-            length = $"about {length} ({Bounds(outage)})";
+            length += $" ({Bounds(outage)})";
         }
 
-        return length + (outage.WasUnderWay ? ", from the start of the load" : "")
-            + (outage.HasEnded ? "" : ", until the end of the run");
+        return length + Ends(outage);
+    }
+
+    internal static string Qualified(long nanos, Outage outage) =>
+        Qualified(nanos, outage.IsLowerBound, IsUncertain(outage));
+
+    internal static string Qualified(long? nanos, bool isLowerBound, bool isEstimate)
+    {
+        string length = Units.Nanos(nanos);
+        if (isLowerBound)
+        {
+            return "at least " + length;
+        }
+
+        return isEstimate ? "about " + length : length;
+    }
+
+    /// <summary>Returns a clause for each end of the load that an outage reaches.</summary>
+    internal static string Ends(Outage outage) =>
+        (outage.WasUnderWay ? ", from the start of the load" : "") + (outage.HasEnded ? "" : ", until the end of the run");
+
+    /// <summary>Returns the possible lengths for a table, or nothing if the length is exact.</summary>
+    internal static string Range(Outage outage)
+    {
+        if (outage is { HiddenNs: > 0, HasEnded: true })
+        {
+            return $"{Units.Nanos(outage.LengthNs)} to {Units.Nanos(outage.LengthNs + outage.HiddenNs)}";
+        }
+
+        if (IsUncertain(outage) && outage.MaxLengthNs is long max && MinLength(outage) > 0)
+        {
+            return $"{Units.Nanos(MinLength(outage))} to {Units.Nanos(max)}";
+        }
+
+        return IsUncertain(outage) ? Bounds(outage) : "";
     }
 
     internal static bool IsUncertain(Outage outage)

@@ -82,10 +82,25 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     public long? LostWrites => Failover?.LostWrites;
 
     /// <summary>True if the run did not see all of its outages.</summary>
-    public bool IsLowerBound => Outages.Any(outage => outage.IsLowerBound);
+    public bool IsLowerBound => HiddenNs > 0 || Outages.Any(outage => outage.IsLowerBound);
 
-    /// <summary>How much longer its outages may have been while the harness or its relay paused.</summary>
-    public long HiddenNs => Outages.Sum(outage => outage.HiddenNs);
+    /// <summary>The blind periods of a failover. Those inside an outage count as part of it.</summary>
+    public IReadOnlyList<Period> Blind { get; init; } = [];
+
+    /// <summary>How much longer the store may have been down while the harness or its relay paused.</summary>
+    public long HiddenNs
+    {
+        get
+        {
+            var known = Period.Union(Outages.Select(Period.Of));
+            var beside = Blind.Sum(period => period.Length - period.CoveredBy(known));
+            return Math.Max(beside, Outages.Sum(outage => outage.HiddenNs));
+        }
+    }
+
+    /// <summary>The greatest value that <see cref="WritesDownNs"/> may really have.</summary>
+    public long MaxWritesDownNs =>
+        Outages.All(outage => outage.HasEnded) ? (WritesDownNs ?? 0) + HiddenNs : long.MaxValue;
 
     /// <summary>True if no request failed, so that its downtime is only a wait.</summary>
     public bool IsStall => Outages.All(outage => outage.IsStall);

@@ -17,9 +17,10 @@ public static class Incidents
         {
             var app = run.App?.RecoveryFrom(failover.FaultId);
             var own = Among(app?.FaultIds ?? [failover.FaultId]);
+            var healed = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.HealedNs;
             return new Incident(failover.StartNs, own, [.. failover.Outages.Select(index => outages[index])])
             {
-                Failover = failover, App = app,
+                Failover = failover, App = app, Blind = BlindDuring(failover.StartNs, healed, run.Blind ?? []),
             };
         }
 
@@ -67,6 +68,14 @@ public static class Incidents
             });
 
         static List<T> ItemsOf<T>(List<Part> group) => [.. group.Select(part => part.Item).OfType<T>()];
+    }
+
+    /// <summary>Returns the parts of the blind periods in which a fault may have caused an outage.</summary>
+    public static List<Period> BlindDuring(long appliedNs, long? healedNs, IEnumerable<BlindPeriod> blind)
+    {
+        var time = new Period(appliedNs, healedNs + Incident.AfterHealNanos ?? long.MaxValue);
+        var parts = blind.Select(period => new Period(period.StartNs, period.EndNs).Within(time));
+        return [.. parts.Where(part => part.Length > 0)];
     }
 
     /// <summary>Gives each outage the faults that may have caused it.</summary>

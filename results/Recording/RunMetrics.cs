@@ -37,6 +37,13 @@ public sealed record RunMetrics
     /// <summary>The pauses that are too long to be noise.</summary>
     internal List<Period> LongPauses => Pauses.FindAll(pause => pause.Length >= NotablePauseNanos);
 
+    /// <summary>The notable ones of <see cref="ProxyPauses"/>.</summary>
+    public IReadOnlyList<BlindPeriod> Blind =>
+    [
+        .. ProxyPauses.Where(pause => pause.Length >= NotablePauseNanos)
+            .Select(pause => new BlindPeriod(pause.From, pause.Until)),
+    ];
+
     /// <inheritdoc cref="RunConditions.Waits"/>
     internal WindowWaits? Waits { get; init; }
 

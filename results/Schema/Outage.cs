@@ -80,6 +80,13 @@ public sealed record Outage(long StartNs, long EndNs, long ReadNs, long WriteNs)
     public long LengthOf(bool isRead) => isRead ? ReadNs : WriteNs;
 }
 
+/// <summary>A period in which the harness could not see the store, which may have been up or down.</summary>
+public sealed record BlindPeriod(long StartNs, long EndNs)
+{
+    [JsonIgnore]
+    public long LengthNs => EndNs - StartNs;
+}
+
 /// <summary>
 /// The latency of one operation type before, between or after the outages. A percentile is null if too many failed.
 /// </summary>

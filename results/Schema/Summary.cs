@@ -139,13 +139,9 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public SideWriteMetrics? FreshWrites { get; init; }
 
-    /// <summary>The longest time in which the relay to Pods carried nothing. It may have hidden an outage.</summary>
+    /// <summary>The long periods in which the relay to Pods carried nothing. Null if there was none.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? LongestBlindNs { get; init; }
-
-    /// <summary>The sum of those times.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public long? BlindNs { get; init; }
+    public IReadOnlyList<BlindPeriod>? Blind { get; init; }
 
     /// <summary>Null if the run kept no connection beside its load.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]

@@ -66,13 +66,12 @@ internal static class FaultEffects
     }
 
     /// <summary>Returns a cause for each fault during which the harness's relay hid the store from the load.</summary>
-    public static IEnumerable<Cause> Unobserved(IReadOnlyList<FaultRecord> faults, IReadOnlyList<Period> stalls)
+    public static IEnumerable<Cause> Unobserved(IReadOnlyList<FaultRecord> faults, IReadOnlyList<BlindPeriod> blind)
     {
-        List<Period> notable = [.. stalls.Where(stall => stall.Length >= RunMetrics.NotablePauseNanos)];
         foreach (var record in faults.Where(record => record.TookEffect))
         {
-            var until = record.HealedNanos + Incident.AfterHealNanos ?? long.MaxValue;
-            if (new Period(record.AppliedNanos!.Value, until).CoveredBy(notable) is > 0 and var hidden)
+            var own = Incidents.BlindDuring(record.AppliedNanos!.Value, record.HealedNanos, blind);
+            if (own.Sum(period => period.Length) is > 0 and var hidden)
             {
                 var detail = string.Create(CultureInfo.InvariantCulture,
                     $"the downtime at fault {record.Fault.Id} is uncertain, since a pause of the relay hid the store for {Units.Nanos(hidden)}");

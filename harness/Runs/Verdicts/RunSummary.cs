@@ -103,8 +103,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ReadBack = found.ReadBack,
             FreshWrites = SideLosses.AddTo(found.FreshWrites, isKept: false, found, disk),
             KeptWrites = SideLosses.AddTo(found.KeptWrites, isKept: true, found, disk),
-            LongestBlindNs = place.HasService ? LongestProxyPause(metrics) : null,
-            BlindNs = place.HasService && ProxyPauses(metrics).Sum() is > 0 and var blind ? blind : null,
+            Blind = store.IsAttached && metrics.Blind is [_, ..] blind ? blind : null,
             Replicas = found.Replicas,
             Bytes = bytes,
             Instrument = cpus?.Of(load, store, metrics),
@@ -405,10 +404,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         return notes;
     }
 
-    private static long? LongestProxyPause(RunMetrics metrics) => ProxyPauses(metrics).Max();
-
-    private static IEnumerable<long?> ProxyPauses(RunMetrics metrics) => metrics.ProxyPauses
-        .Where(pause => pause.Length >= RunMetrics.NotablePauseNanos).Select(pause => (long?)pause.Length);
+    private static long? LongestProxyPause(RunMetrics metrics) => metrics.Blind.Max(pause => (long?)pause.LengthNs);
 
     /// <summary>Says how many connections carried the load, since YCSB's users expect one for each client.</summary>
     private string? ConnectionsNote(RunFindings found)

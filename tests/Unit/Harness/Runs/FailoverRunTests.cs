@@ -1,3 +1,4 @@
+using System.Globalization;
 using System.Text.RegularExpressions;
 using Testbed.Checker;
 using Testbed.Harness;
@@ -55,7 +56,7 @@ public sealed class FailoverRunTests : IDisposable
         Assert.All(failovers.Attempts, each => Assert.True(each.RejoinedNs > each.TakeoverNs));
         Assert.InRange(run.Summary.MeasuredNs / Second, 26, 40);
         Assert.Equal(3, CsvRows.Read<FailoverRow>(RunDirectory.Open(run.DirectoryPath).FailoversPath).Count);
-        Assert.Matches(@"^VALID  3 failovers: writes were down for [\d.]+ s \(median\), and [\d.]+ s at worst\. No acknowledged write was lost\.", run.Text);
+        Assert.Matches(@"^VALID  3 failovers: writes were down for [\d.]+ s \(median\), and about [\d.]+ s at worst\. No acknowledged write was lost\.", run.Text);
         Assert.Matches(@"\n3 +n2 +n0 ", SummaryForms.ForScreen(run.Run, 80));
     }
 
@@ -242,9 +243,33 @@ public sealed class FailoverRunTests : IDisposable
     public void No_limit_is_met_if_a_stall_of_the_relay_could_hide_a_longer_outage(long stallSeconds, bool? isMet)
     {
         var run = Run("--failovers=1");
-        var summary = run.Summary with { LongestBlindNs = stallSeconds * Second };
+        var summary = run.Summary with { Blind = [new BlindPeriod(-stallSeconds * Second, 0)] };
 
         Assert.Equal(isMet, Assert.Single(ThresholdCheck.Judge(summary, [Threshold.Of("outage", "<", 5 * Second, "5s")]).Limits).IsMet);
+    }
+
+    /// <summary>The failovers take 2, 4 and 6 s. The relay stalls some seconds after one of their faults.</summary>
+    [Theory]
+    [InlineData(0, 3, 1, "at least 2|4|6", "4 (median), and 6 at worst")]
+    [InlineData(0, 3, 3, "at least 2|4|6", "at least 4 (median), and 6 at worst")]
+    [InlineData(1, 5, 1, "2|at least 4|6", "at least 4 (median), and 6 at worst")]
+    [InlineData(1, 5, 3, "2|at least 4|6", "at least 4 (median), and at least 6 at worst")]
+    [InlineData(2, 2, 2, "2|4|about 6", "4 (median), and about 6 at worst")]
+    public void A_stall_of_the_relay_qualifies_exactly_the_figures_that_it_could_change(
+        int failover, long afterSeconds, long seconds, string rows, string figures)
+    {
+        _elected = () => _election += TimeSpan.FromSeconds(2);
+        var run = Run("--failovers=3", "--rate=300");
+        var from = run.Summary.Failovers!.Attempts[failover].StartNs + (afterSeconds * Second);
+        var summary = run.Summary with { Blind = [new BlindPeriod(from, from + (seconds * Second))] };
+
+        var findings = new Findings(run.Run with { Summary = summary });
+
+        Assert.Equal(rows, Rounded(string.Join('|', findings.Failovers.Select(IncidentText.WritesDown))));
+        Assert.Contains("down for " + figures, Rounded(RunHeadline.Of(findings).Whole), StringComparison.Ordinal);
+
+        static string Rounded(string text) => Regex.Replace(
+            text, @"([\d.]+) s\b", time => $"{double.Parse(time.Groups[1].Value, CultureInfo.InvariantCulture):F0}");
     }
 
     [Fact]
@@ -393,7 +418,7 @@ public sealed class FailoverRunTests : IDisposable
         var down = run.Summary.Failovers!.WorstWritesDownNs;
         Assert.InRange(down!.Value / 1e9, 3.8, 4.2);
         Assert.Equal(1, run.Summary.ExitCode);
-        Assert.Contains("writes were down for " + Units.Nanos(down), run.Text, StringComparison.Ordinal);
+        Assert.Contains("writes were down for about " + Units.Nanos(down), run.Text, StringComparison.Ordinal);
         Assert.Matches($@"\n1 +n0 +n1 +(about )?{Units.Nanos(down)} ", SummaryForms.ForScreen(run.Run, 100));
     }
 
@@ -473,6 +498,21 @@ public sealed class FailoverRunTests : IDisposable
         var attempts = Run("--failovers=1").Summary.Failovers!.Attempts;
 
         Assert.Equal(rejoined, attempts.Count(each => each.RejoinedNs is not null));
+    }
+
+    [Fact]
+    public void Two_servers_are_rivals_even_if_the_old_primary_had_two_addresses()
+    {
+        _host.Observes = node => node switch
+        {
+            0 => new RoleObservation(NodeRole.Primary) { Identity = "old" },
+            2 => new RoleObservation(NodeRole.Primary) { Identity = Leader() == 1 ? "new" : "old" },
+            _ => new RoleObservation(Leader() == 1 ? NodeRole.Primary : NodeRole.Replica) { Identity = "new" },
+        };
+
+        var failover = Assert.Single(Run("--failovers=1").Summary.Failovers!.Attempts);
+
+        Assert.Equal(("n1", null), (failover.Successor, failover.RejoinedNs));
     }
 
     [Fact]
@@ -601,7 +641,8 @@ public sealed class FailoverRunTests : IDisposable
     private FinishedRun Run(params string[] options)
     {
         var spec = RunSpec.Empty.With(Flags.Arrival, "constant").With(Flags.Strategy, _store);
-        foreach (var parts in options.Prepend("--nodes=3").Append("--rate=50").Append("--warmup=1s").Select(each => each.Split('=', 2)))
+        string[] defaults = ["--nodes=3", "--rate=50", "--warmup=1s"];
+        foreach (var parts in defaults.Concat(options).Select(each => each.Split('=', 2)))
         {
             spec = spec.WithOption(parts[0], parts[1]);
         }
