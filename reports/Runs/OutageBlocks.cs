@@ -9,13 +9,13 @@ internal static class OutageBlocks
 
     public static Section Of(Findings findings, int maxSentences)
     {
-        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run);
+        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run, isBrief: true);
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
             .Number("length", o => OutageText.Qualified(o.LengthNs, o))
             .Number("possible", OutageText.Range)
             .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}{OutageText.Ends(o)}")
-            .Text("not answering", o => string.Join(", ", o.Nodes.Select(node => NodeNames.Of(findings.Run, node))))
+            .Text("not answering", o => string.Join(", ", o.Nodes.Select(node => NodeNames.Short(findings.Run, node))))
             .Text("after", o => OutageText.Causes(o, faults))
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
