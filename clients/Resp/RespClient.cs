@@ -74,7 +74,7 @@ internal sealed class RespClient : ExternalClient, IBatchClient
                     _login.Reach(address), ClientAnswer.OtherNode, _login, _replicas, heard, Denied, _stop.Token),
             IsUsable);
         _sentinels = watched.Length == 0 ? null : new Sentinels(
-            service!, SentinelLogin.Of(options.Settings), _login, _routes.Follow,
+            service!, SentinelLogin.Of(options.Settings), _login, _routes,
             reply => ReportFault(SentinelLogin.Explain(reply)));
         _background = Task.WhenAll(watched.Distinct().Select(address => _sentinels!.WatchAsync(address, _stop.Token))
             .Append(WatchTlsAsync(_login.Security, [.. options.Nodes, .. sentinels], _stop.Token)));

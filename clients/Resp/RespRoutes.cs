@@ -34,6 +34,9 @@ internal sealed class RespRoutes
         _candidates = [.. candidates.Select(At)];
     }
 
+    /// <summary>True if the node that was given to <see cref="Follow"/> says that it is a replica.</summary>
+    public bool FollowsReplica => _candidates is [{ Role.IsReplica: true }];
+
     /// <summary>Returns the node at an address, and connects to it on first use.</summary>
     public RespNode At(DnsEndPoint address) => _known.GetOrAdd(address, at => new(() => _connect(at, Heard))).Value;
 

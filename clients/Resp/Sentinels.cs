@@ -9,10 +9,10 @@ namespace Testbed.Clients.Resp;
 /// </summary>
 /// <param name="own">The Sentinels' own login.</param>
 /// <param name="login">The TLS settings, which the Sentinels share with the nodes.</param>
-/// <param name="named">Called with each new primary. Calls are serialized.</param>
+/// <param name="routes">Follows each new primary. Calls are serialized.</param>
 /// <param name="denied">Called with a Sentinel's error if the login is missing or wrong.</param>
 internal sealed class Sentinels(
-    string service, SentinelLogin own, RespLogin login, Action<DnsEndPoint> named, Action<string> denied)
+    string service, SentinelLogin own, RespLogin login, RespRoutes routes, Action<string> denied)
 {
     private const int AnswerMillis = 2_000;
 
@@ -35,15 +35,18 @@ internal sealed class Sentinels(
     private bool IsDone => login.IsSingleUse && _current is not null;
 
     /// <summary>
-    /// Returns the report with the highest epoch, since a partitioned Sentinel still reports the old primary. Only a
-    /// majority can lower the epoch: they undo a failover whose Sentinel has ended before they heard of it.
+    /// Returns the report with the highest epoch, since a partitioned Sentinel still reports the old primary. But
+    /// Sentinels undo a failover whose Sentinel has ended before they heard of it. So a lower epoch is accepted from a
+    /// majority, or once the promoted node is a replica again.
     /// </summary>
     /// <param name="latest">The latest report of each Sentinel, or null for one that does not answer.</param>
-    public static Opinion? Choose(Opinion? current, IReadOnlyCollection<Opinion?> latest)
+    /// <param name="isDemoted">True if the node of the current report says that it is a replica.</param>
+    public static Opinion? Choose(Opinion? current, IReadOnlyCollection<Opinion?> latest, bool isDemoted)
     {
         var best = latest.OfType<Opinion>().MaxBy(each => (each.Epoch, each == current));
         var isOlder = best?.Epoch < current?.Epoch;
-        return best is null || (isOlder && 2 * latest.Count(each => each == best) <= latest.Count) ? current : best;
+        var isUndone = isDemoted || 2 * latest.Count(each => each == best) > latest.Count;
+        return best is null || (isOlder && !isUndone) ? current : best;
     }
 
     /// <summary>Polls one Sentinel until stopped, and reconnects after each failure.</summary>
@@ -90,10 +93,10 @@ internal sealed class Sentinels(
 
             _upheld[sentinel] = heard;
             var former = _current;
-            _current = Choose(former, _upheld.Values);
+            _current = Choose(former, _upheld.Values, routes.FollowsReplica);
             if (_current is { Primary: var primary } && !primary.Equals(former?.Primary))
             {
-                named(primary);
+                routes.Follow(primary);
                 _answered.TrySetResult();
             }
         }

@@ -38,12 +38,17 @@ public sealed class RespFaultTests
     [InlineData("0a 0a -", "1b", "0a")]
     [InlineData("0a - -", "1b", "1b")]
     [InlineData("- -", "1b", "1b")]
-    public void The_latest_failover_is_followed_until_no_sentinel_upholds_it_and_a_majority_denies_it(
-        string upheld, string current, string expected)
+    [InlineData("0a -", "1b", "1b")]
+    [InlineData("0a -", "1b", "0a", true)]
+    [InlineData("0a - -", "1b", "0a", true)]
+    [InlineData("0a 1b", "1b", "1b", true)]
+    [InlineData("- -", "1b", "1b", true)]
+    public void The_latest_failover_is_followed_until_no_sentinel_upholds_it_and_a_majority_or_its_node_denies_it(
+        string upheld, string current, string expected, bool isDemoted = false)
     {
         var opinions = upheld.Split(' ').Select(word => word == "-" ? null : Parse(word)).ToList();
 
-        Assert.Equal(Parse(expected), Sentinels.Choose(Parse(current), opinions));
+        Assert.Equal(Parse(expected), Sentinels.Choose(Parse(current), opinions, isDemoted));
 
         static Sentinels.Opinion Parse(string text) => new(text[0] - '0', new DnsEndPoint(text[1..], 1));
     }
