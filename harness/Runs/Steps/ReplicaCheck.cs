@@ -43,7 +43,8 @@ internal static class ReplicaCheck
     /// <param name="processes">The process that each of the compared nodes names.</param>
     public static ReplicaComparison OfDistinctServers(ReplicaComparison equal, IReadOnlyList<Fact<string>> processes)
     {
-        if (processes.All(process => process.Why is { Gap: not Gap.Unreachable }))
+        // Where this user can never learn it, the addresses are trusted.
+        if (processes.All(process => process.Why is { Gap: Gap.NotReported or Gap.Denied }))
         {
             return equal;
         }

@@ -47,6 +47,7 @@ public sealed class ReplicaTests
     [InlineData("aa", "the addresses lead to the same server")]
     [InlineData("a?", "a server did not identify itself")]
     [InlineData("aa-", "a server did not identify itself")]
+    [InlineData("!!", "a server did not identify itself")]
     [InlineData("??", "a server did not identify itself")]
     public void Replicas_are_equal_only_if_two_servers_were_compared(string servers, string expected)
     {
@@ -54,6 +55,7 @@ public sealed class ReplicaTests
         var processes = servers.Select(Fact<string> (server) => server switch
         {
             '?' => new Unknown(Gap.Unreachable, "no response"),
+            '!' => new Unknown(Gap.LoginRefused, "too many connections"),
             '-' => Unknown.NotReported,
             _ => $"{server}",
         });
