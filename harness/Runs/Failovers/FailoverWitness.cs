@@ -26,7 +26,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     private bool _seesOnlyAddresses;
     private bool _usesServers;
     private bool _areProxies;
-    private int _claimingServers;
+    private int _usualClaimants;
     private int? _replicas;
     private long _rememberedNanos;
 
@@ -72,7 +72,6 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         var hasRoles = FailoverPlan.HasRoles(store);
         _rememberedNanos = roles.NowNanos;
         Primaries = hasRoles ? Claimants() : [];
-        _claimingServers = hasRoles ? roles.Timeline.ClaimantsAt(_rememberedNanos).Count : 0;
         if (hasRoles && Primaries.Count == 0)
         {
             var why = statuses.Select(status => status!.Seen.Why).FirstOrDefault(each => each is not null);
@@ -94,6 +93,10 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // Proxies stay proxies, although in a later round a probe's old connection may lead to the former primary.
         _areProxies = _seesOnlyAddresses;
+
+        // For the same reason, proxies may show as many primaries as they have addresses. Nodes count once per server.
+        var servers = Math.Max(1, roles.Timeline.ClaimantsAt(_rememberedNanos).Count);
+        _usualClaimants = _areProxies ? Primaries.Count : Math.Min(servers, Primaries.Count);
         if (doAllClaim && !isTriggered)
         {
             Primaries = [.. Primaries.Where(node => _servers?.WasWriting(statuses[node]!.Seen.Identity) == true)];
@@ -145,7 +148,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
 
         // A deposed Redis primary, for example, is ready long before it becomes a replica.
         var rivals = roles.Timeline.ClaimantsAt(roles.NowNanos);
-        if (_claimingServers > 0 && rivals.Count > _claimingServers)
+        if (_usualClaimants > 0 && rivals.Count > _usualClaimants)
         {
             return $"{string.Join(" and ", rivals.Select(Shown))} each say that they are the primary";
         }
