@@ -22,7 +22,7 @@ internal static class OutageBlocks
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         Labelled sentences = new(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]);
         string[] hidden = findings.Outages.Any(outage => outage.HiddenNs > 0)
-            ? ["\"at least\" means that the harness could not observe the store just before or after that time"] : [];
+            ? ["\"at least\" means that the harness did not see the start or the end"] : [];
         return new Section(findings.Stalls.Count == 0 ? "Downtime" : "Downtime and waits",
             new LabelledList(sentences) { In = Media.Brief },
             rows with { In = Media.Page },

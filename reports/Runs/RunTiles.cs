@@ -208,7 +208,7 @@ internal static class RunTiles
     {
         if ((findings.Downs.Count > 0 ? findings.Downs : findings.Stalls).MaxBy(each => each.LengthNs) is { } longest)
         {
-            yield return new("longest " + OutageText.Noun(longest), Units.Nanos(longest.LengthNs),
+            yield return new("longest " + OutageText.Noun(longest), OutageText.Qualified(longest.LengthNs, longest),
                 $"from {OutageText.TimeOfDay(longest)} UTC");
         }
         else if (findings.Deepest is not null)

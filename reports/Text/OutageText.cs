@@ -117,12 +117,18 @@ public static class OutageText
         return length + Ends(outage);
     }
 
+    /// <summary>An outage that has not ended may still be shorter than measured, if its start is uncertain.</summary>
     internal static string Qualified(long nanos, Outage outage) =>
-        Qualified(nanos, outage.IsLowerBound, IsUncertain(outage));
+        Qualified(nanos, outage.IsLowerBound && !IsUncertain(outage), IsUncertain(outage));
 
     internal static string Qualified(long? nanos, bool isLowerBound, bool isEstimate)
     {
         string length = Units.Nanos(nanos);
+        if (nanos is null)
+        {
+            return length;
+        }
+
         if (isLowerBound)
         {
             return "at least " + length;

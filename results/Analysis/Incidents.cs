@@ -20,7 +20,8 @@ public static class Incidents
             var healed = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.HealedNs;
             return new Incident(failover.StartNs, own, [.. failover.Outages.Select(index => outages[index])])
             {
-                Failover = failover, App = app, Blind = BlindDuring(failover.StartNs, healed, run.Blind ?? []),
+                Failover = failover, App = app,
+                Blind = BlindDuring(failover.StartNs, healed, failover.RejoinedNs, run.Blind ?? []),
             };
         }
 
@@ -71,9 +72,11 @@ public static class Incidents
     }
 
     /// <summary>Returns the parts of the blind periods in which a fault may have caused an outage.</summary>
-    public static List<Period> BlindDuring(long appliedNs, long? healedNs, IEnumerable<BlindPeriod> blind)
+    public static List<Period> BlindDuring(
+        long appliedNs, long? healedNs, long? rejoinedNs, IEnumerable<BlindPeriod> blind)
     {
-        var time = new Period(appliedNs, healedNs + Incident.AfterHealNanos ?? long.MaxValue);
+        var calm = healedNs + Incident.AfterHealNanos ?? long.MaxValue;
+        var time = new Period(appliedNs, Math.Max(calm, rejoinedNs ?? 0));
         var parts = blind.Select(period => new Period(period.StartNs, period.EndNs).Within(time));
         return [.. parts.Where(part => part.Length > 0)];
     }

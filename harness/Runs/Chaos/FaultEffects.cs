@@ -66,11 +66,13 @@ internal static class FaultEffects
     }
 
     /// <summary>Returns a cause for each fault during which the harness's relay hid the store from the load.</summary>
-    public static IEnumerable<Cause> Unobserved(IReadOnlyList<FaultRecord> faults, IReadOnlyList<BlindPeriod> blind)
+    public static IEnumerable<Cause> Unobserved(
+        IReadOnlyList<FaultRecord> faults, IReadOnlyList<Failover> failovers, IReadOnlyList<BlindPeriod> blind)
     {
         foreach (var record in faults.Where(record => record.TookEffect))
         {
-            var own = Incidents.BlindDuring(record.AppliedNanos!.Value, record.HealedNanos, blind);
+            var rejoined = failovers.FirstOrDefault(each => each.FaultId == record.Fault.Id)?.RejoinedNs;
+            var own = Incidents.BlindDuring(record.AppliedNanos!.Value, record.HealedNanos, rejoined, blind);
             if (own.Sum(period => period.Length) is > 0 and var hidden)
             {
                 var detail = string.Create(CultureInfo.InvariantCulture,

@@ -50,7 +50,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. OfMissingFaults(faults, found),
             .. FaultEffects.Unmet(metrics.Attempted == 0 ? [] : found.Faults, metrics.LastMeasuredEndNs),
             .. FaultEffects.Unhealed(found.Faults),
-            .. store.IsAttached ? FaultEffects.Unobserved(found.Faults, metrics.Blind) : [],
+            .. store.IsAttached ? FaultEffects.Unobserved(found.Faults, found.Failovers, metrics.Blind) : [],
             .. OfLoad(store, load, faults, found, metrics),
             .. OfSuccess(load, faults, found, metrics),
             .. OfFinalRead(store, faults, found, metrics, loss),

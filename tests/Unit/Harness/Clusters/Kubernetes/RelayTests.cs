@@ -70,7 +70,7 @@ public sealed class RelayTests
     [Theory]
     [InlineData(2_000, 4_000, false)]
     [InlineData(9_000, 12_000, true)]
-    [InlineData(24_000, 26_000, true)]
+    [InlineData(30_000, 33_000, true)]
     [InlineData(40_000, 44_000, false)]
     public void A_long_stall_during_a_fault_makes_its_outage_uncertain(long from, long until, bool isUncertain)
     {
@@ -79,8 +79,9 @@ public sealed class RelayTests
             Fault = new PlannedFault { Id = 1, Kind = FaultKinds.Delete, Target = FaultTarget.Leader, AtNanos = 0 },
             State = FaultState.Healed, RequestedNanos = 0, AppliedNanos = 10_000 * Milli, HealedNanos = 20_000 * Milli,
         };
+        var failover = new Failover(1, "n0", 10_000 * Milli, FailoverOutcome.TookOver) { RejoinedNs = 35_000 * Milli };
 
-        var causes = FaultEffects.Unobserved([fault], [new BlindPeriod(from * Milli, until * Milli)]);
+        var causes = FaultEffects.Unobserved([fault], [failover], [new BlindPeriod(from * Milli, until * Milli)]);
 
         Assert.Equal(isUncertain ? [CauseKind.PartlyJudged] : [], causes.Select(cause => cause.Kind));
     }
