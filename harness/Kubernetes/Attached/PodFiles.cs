@@ -3,7 +3,7 @@ namespace Testbed.Harness.Kubernetes.Attached;
 /// <summary>The file system of a running container.</summary>
 /// <param name="Mounts">The paths of its writable mounts.</param>
 /// <param name="Used">The open files of its processes, apart from shell scripts, as far as they can be seen.</param>
-/// <param name="Written">Those of them that are open for both reading and writing, which logs rarely are.</param>
+/// <param name="Written">The files that are open for both reading and writing, which logs rarely are.</param>
 internal sealed record PodFiles(IReadOnlyList<string> Mounts, IReadOnlyList<string> Used, IReadOnlyList<string> Written)
 {
     /// <summary>Reads the answers of <see cref="PodScripts.Files"/>.</summary>

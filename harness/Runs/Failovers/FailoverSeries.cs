@@ -290,7 +290,7 @@ internal sealed class FailoverSeries(
         var steadyNanos = faults.FailoverBy == FaultKinds.Partition ? PauseNanos : SecondNanos;
         var included = faults.FailoverBy.EndsNode ? "restart" : "whole " + faults.FailoverBy;
         return await AwaitServiceAsync(steadyNanos, deadline, cancel) ? null
-            : $"{WhySuccessorFailed()} {Within}, so the downtime includes the {included} of {OldPrimary}";
+            : $"{WhySuccessorFailed()}, so the downtime includes the {included} of {OldPrimary}";
 
         bool HasResumed()
         {
@@ -301,16 +301,16 @@ internal sealed class FailoverSeries(
 
     private string WhySuccessorFailed()
     {
-        var successor = $"the successor {witness.Shown(Round.Successor!)}";
+        var successor = witness.Shown(Round.Successor!);
         if (store.SuccessorNeedsDelayed)
         {
             var delayed = string.Join(" or ", store.Delayed.Values.DefaultIfEmpty("member"));
-            return $"{successor} took writes, but without the delayed {delayed} it could not acknowledge them";
+            return $"{successor} took writes, but could not acknowledge them without the delayed {delayed}";
         }
 
         // A client that has every address does reach the successor, which may still wait for a replica.
-        return store.Containers?.Entrance is { } entrance ? $"{entrance} did not follow {successor}"
-            : $"writes did not succeed at {successor}";
+        return store.Containers?.Entrance is { } entrance ? $"{entrance} did not follow the successor {successor} {Within}"
+            : $"writes did not succeed at the successor {successor} {Within}";
     }
 
     private async Task<FaultRecord> HealAsync(FaultRecord record, CancellationToken cancel)
