@@ -326,7 +326,7 @@ internal sealed class FailoverSeries(
     private async Task<string?> TriggerAsync(PlannedFault fault, CancellationToken cancel)
     {
         var start = Now;
-        var record = _executor.RequestNow(fault, witness.Primaries is [var only] ? only : null) with
+        var record = _executor.RequestNow(fault, witness.OnlyPrimary) with
         {
             State = FaultState.Applied, AppliedNanos = start, ObservedNanos = start, Evidence = "the command was started",
         };

@@ -33,6 +33,9 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     /// <summary>The nodes that led before the failover, one for each shard. Empty if no roles are known.</summary>
     public IReadOnlyList<int> Primaries { get; private set; } = [];
 
+    /// <summary>The node that a trigger deposes. Null if it is unknown, or would be one of several proxies.</summary>
+    public int? OnlyPrimary => Primaries is [var only] && (!_areProxies || cluster.Count == 1) ? only : null;
+
     /// <summary>The nodes that the faults hit in turn: the primaries, or else those that the load uses.</summary>
     public IReadOnlyList<int> Victims { get; private set; } = [];
 

@@ -10,7 +10,7 @@ namespace Testbed.Tests.EndToEnd.Harness;
 [Concurrent]
 public sealed class FailoverTests : IDisposable
 {
-    private readonly string[] _ports = [.. Ports.Choose(3).Select(port => port.ToString(CultureInfo.InvariantCulture))];
+    private readonly string[] _ports = [.. Ports.Choose(4).Select(port => port.ToString(CultureInfo.InvariantCulture))];
     private readonly ResultsDirectory _results = new();
     private readonly ResultsDirectory _files = new();
     private readonly List<RealStore> _servers = [];
@@ -31,6 +31,19 @@ public sealed class FailoverTests : IDisposable
         Assert.EndsWith(":" + _ports[1], failover.Primary, StringComparison.Ordinal);
         Assert.EndsWith(":" + _ports[2], failover.Successor, StringComparison.Ordinal);
         Assert.NotNull(failover.RejoinedNs);
+    }
+
+    [Fact]
+    public async Task Two_proxies_for_one_server_are_neither_targets_nor_rivals_nor_replicas()
+    {
+        var summary = await RunAtAsync(
+            $"127.0.0.1:{_ports[0]},127.0.0.1:{_ports[3]}", "--failovers", "2",
+            "--trigger", $"redis-cli -p {_ports[0]} failover");
+
+        Assert.Equal(2, summary.Failovers!.Completed.Count(each => each.RejoinedNs is not null));
+        Assert.Equal(["leader", "leader"], summary.Faults.Select(fault => fault.Node));
+        Assert.Null(summary.SplitBrains);
+        Assert.Equal(ReplicaState.NotCompared, summary.Replicas!.State);
     }
 
     [Fact]
@@ -106,12 +119,14 @@ public sealed class FailoverTests : IDisposable
         Assert.Null(summary.SplitBrains);
     }
 
-    private async Task<Summary> RunAsync(params string[] options)
+    private Task<Summary> RunAsync(params string[] options) => RunAtAsync($"127.0.0.1:{_ports[0]}", options);
+
+    private async Task<Summary> RunAtAsync(string nodes, params string[] options)
     {
         await StartServersAsync();
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
         [
-            "run", "--nodes", "redis://127.0.0.1:" + _ports[0], "--rate", "100", "--warmup", "0s", "--max-lag", "30s",
+            "run", "--nodes", "redis://" + nodes, "--rate", "100", "--warmup", "0s", "--max-lag", "30s",
             "--no-report", "--results", _results.Root, .. options,
         ]);
         Assert.True(exitCode == 0, output + error);
@@ -133,6 +148,7 @@ public sealed class FailoverTests : IDisposable
               timeout server 60s
               timeout check 5s
               bind 127.0.0.1:{_ports[0]}
+              bind 127.0.0.1:{_ports[3]}
               option tcp-check
               tcp-check send info\ replication\r\nquit\r\n
               tcp-check expect string role:master
