@@ -108,7 +108,7 @@ internal static class ExternalAttachment
             // Another store that speaks the same protocol may have its own way to replicate between writable nodes.
             var nodes = string.Join(" and ", primaries.Values);
             UsageException.ThrowIf(!store.System.Source.StandsAlone,
-                $"--nodes: {nodes} are separate primaries, since each accepts writes; name one primary and its read-only replicas",
+                $"--nodes: {nodes} each accept writes, and may be separate primaries; name one primary and its read-only replicas",
                 Flags.Nodes);
             notes.Add($"WARNING: {nodes} each accept writes, and may be separate primaries");
         }
