@@ -21,12 +21,11 @@ internal static class OutageBlocks
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
         Labelled sentences = new(Label(findings), [.. Sentences(findings, maxSentences), .. Remarks(findings)]);
-        string[] hidden = findings.Outages.Any(outage => outage.HiddenNs > 0)
-            ? ["\"at least\" means that the harness did not see the start or the end"] : [];
+        string[] notes = [.. Omitted(findings, MaxRows), .. Legend(findings), .. Remarks(findings)];
         return new Section(findings.Stalls.Count == 0 ? "Downtime" : "Downtime and waits",
             new LabelledList(sentences) { In = Media.Brief },
             rows with { In = Media.Page },
-            new Paragraphs([.. Omitted(findings, MaxRows), .. hidden, .. Remarks(findings)]) { In = Media.Page },
+            new Paragraphs(notes) { In = Media.Page },
             Latencies(findings.Run.Summary.OutsideOutages ?? []));
     }
 
@@ -45,6 +44,19 @@ internal static class OutageBlocks
 
     private static string[] Omitted(Findings findings, int max) =>
         findings.Outages.Count > max ? [$"and {Units.Count(findings.Outages.Count - max)} more in summary.json"] : [];
+
+    private static IEnumerable<string> Legend(Findings findings)
+    {
+        if (findings.Outages.Any(outage => outage.HiddenNs > 0))
+        {
+            yield return "\"at least\" means that the harness did not see the start or the end";
+        }
+
+        if (findings.Series is not null && findings.Outages.Any(outage => outage.WriteNs < outage.LengthNs))
+        {
+            yield return "these lengths count reads and writes together, but a failover's downtime counts only writes";
+        }
+    }
 
     public static IEnumerable<string> Remarks(Findings findings)
     {
