@@ -6,6 +6,8 @@ namespace Testbed.Reports;
 /// <summary>The headline's sentences about outages, stalls and the latency around them.</summary>
 internal static class OutageNews
 {
+    private const string ApartFromFailovers = "apart from the failovers, ";
+
     public static IEnumerable<News> Of(Findings findings)
     {
         foreach (IGrouping<string, Outage> alike in findings.OtherOutages.GroupBy(outage => Prefix(outage, findings)))
@@ -28,7 +30,7 @@ internal static class OutageNews
     {
         if (findings.OtherOutages.Count < findings.Outages.Count && outage.FaultIds.Count == 0)
         {
-            return "apart from the failovers, ";
+            return ApartFromFailovers;
         }
 
         return findings.Faults.Count > 0 && outage.FaultIds.Count == 0 ? "apart from the faults, " : "";
@@ -40,7 +42,8 @@ internal static class OutageNews
         {
             string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
             string? kind = OnlyKind(downs) ?? (prefix.Length > 0 ? "reads and writes" : null);
-            string subject = kind is null ? down : $"{kind} were {down}";
+            string also = prefix == ApartFromFailovers ? "also " : "";
+            string subject = kind is null ? down : $"{kind} were {also}{down}";
             yield return new News(NewsRank.Outage, ChartNames.Sentence($"{prefix}{subject} {Lengths(downs)}"));
         }
 
