@@ -42,7 +42,8 @@ internal static class OutageNews
         {
             string down = downs.All(outage => outage.IsPartial) ? "partly down" : "down";
             string? kind = OnlyKind(downs) ?? (prefix.Length > 0 ? "reads and writes" : null);
-            string also = prefix == ApartFromFailovers ? "also " : "";
+            bool wereFailoversDown = findings.CompletedFailovers.Any(each => !each.IsStall);
+            string also = prefix == ApartFromFailovers && wereFailoversDown ? "also " : "";
             string subject = kind is null ? down : $"{kind} were {also}{down}";
             yield return new News(NewsRank.Outage, ChartNames.Sentence($"{prefix}{subject} {Lengths(downs)}"));
         }

@@ -272,6 +272,24 @@ public sealed class FailoverRunTests : IDisposable
             text, @"([\d.]+) s\b", time => $"{double.Parse(time.Groups[1].Value, CultureInfo.InvariantCulture):F0}");
     }
 
+    [Theory]
+    [InlineData(0, "were down")]
+    [InlineData(5, "were also down")]
+    public void Other_downtime_is_called_additional_only_if_a_failover_had_some(long failedInFailover, string words)
+    {
+        var run = Run("--failovers=1");
+        var own = Assert.Single(run.Summary.Outages!) with { Failed = failedInFailover };
+        var other = own with
+        {
+            StartNs = own.StartNs + (60 * Second), EndNs = own.EndNs + (60 * Second), FaultIds = [], Failed = 5,
+        };
+        var summary = run.Summary with { Outages = [own, other] };
+
+        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+
+        Assert.Contains($"Apart from the failovers, reads and writes {words} for", headline.Whole, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void No_second_node_is_killed_while_the_first_has_not_rejoined()
     {
