@@ -32,7 +32,7 @@ internal static class ConnectionNews
     private static string Lengths(List<SideOutage> outages)
     {
         SideOutage longest = Longest(outages);
-        string length = OutageText.Qualified(longest.LengthNs, longest.IsLowerBound, isEstimate: true);
+        string length = OutageText.Qualified(longest.LengthNs, longest.IsLowerBound, isEstimate: !longest.IsLowerBound);
         return outages.Count == 1 ? $"for {length}" : $"{Units.Count(outages.Count)} times, at worst for {length}";
     }
 }

@@ -43,6 +43,7 @@ internal static class IncidentText
     private static bool IsEstimate(Incident failover)
     {
         bool isJoined = failover.Outages.Count > 1 && failover.Outages.Any(piece => piece.IsPartial);
-        return isJoined || failover.Blind.Count > 0 || failover.Outages.Take(1).Any(OutageText.IsUncertain);
+        bool isBlindInside = failover.Blind.Count > 0 && !failover.IsLowerBound;
+        return isJoined || isBlindInside || failover.Outages.Take(1).Any(OutageText.IsUncertain);
     }
 }

@@ -117,10 +117,10 @@ public static class OutageText
         return length + Ends(outage);
     }
 
-    /// <summary>An outage that has not ended may still be shorter than measured, if its start is uncertain.</summary>
     internal static string Qualified(long nanos, Outage outage) =>
-        Qualified(nanos, outage.IsLowerBound && !IsUncertain(outage), IsUncertain(outage));
+        Qualified(nanos, outage.IsLowerBound, IsUncertain(outage));
 
+    /// <summary>A length that is both a lower bound and an estimate may be too long, so it is not "at least".</summary>
     internal static string Qualified(long? nanos, bool isLowerBound, bool isEstimate)
     {
         string length = Units.Nanos(nanos);
@@ -131,7 +131,7 @@ public static class OutageText
 
         if (isLowerBound)
         {
-            return "at least " + length;
+            return isEstimate ? $"about {length} or more" : "at least " + length;
         }
 
         return isEstimate ? "about " + length : length;

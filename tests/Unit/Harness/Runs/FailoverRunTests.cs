@@ -273,6 +273,33 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
+    [InlineData(true, false, "X")]
+    [InlineData(true, true, "about X")]
+    [InlineData(false, false, "at least X")]
+    [InlineData(false, true, "about X or more")]
+    public void A_failover_and_its_outage_are_qualified_in_the_same_words(bool hasEnded, bool isUncertain, string words)
+    {
+        var run = Run("--failovers=1", "--rate=300");
+        var seen = Assert.Single(run.Summary.Outages!);
+        var outage = seen with
+        {
+            HasEnded = hasEnded,
+            MinLengthNs = seen.LengthNs - (isUncertain ? Second : 0),
+            MaxLengthNs = hasEnded ? seen.LengthNs : null,
+        };
+        var findings = new Findings(run.Run with { Summary = run.Summary with { Outages = [outage] } });
+
+        string[] figures =
+        [
+            OutageText.Qualified(outage.LengthNs, outage),
+            IncidentText.WritesDown(Assert.Single(findings.Failovers)),
+            IncidentText.Worst(findings),
+        ];
+
+        Assert.Equal([words, words, words], figures.Select(figure => Regex.Replace(figure, @"[\d.]+ s\b", "X")));
+    }
+
+    [Theory]
     [InlineData(0, "were down")]
     [InlineData(5, "were also down")]
     public void Other_downtime_is_called_additional_only_if_a_failover_had_some(long failedInFailover, string words)
@@ -375,6 +402,7 @@ public sealed class FailoverRunTests : IDisposable
     {
         var run = Run("--failovers=1");
         var outage = run.Summary.Outages![0] with { HiddenNs = hidden * Second, HasEnded = hasEnded };
+        outage = outage with { MinLengthNs = outage.LengthNs, MaxLengthNs = outage.LengthNs };
         var summary = run.Summary with { Outages = [outage] };
         var words = limit.Split(' ');
         var threshold = Threshold.Of(words[0], "<", long.Parse(words[2][..^1], provider: null) * Second, words[2]);
