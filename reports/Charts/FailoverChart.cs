@@ -26,7 +26,7 @@ internal static class FailoverChart
         }
 
         string cause = findings.Run.Faults is [var first, ..] ? first.Kind : "fault";
-        double last = attempts.Max(each => each.Outages.Select(outage => outage.EndNs)
+        double last = attempts.Max(each => each.WriteOutages.Select(outage => outage.EndNs)
             .Append(each.TakeoverNs ?? each.StartNs).Max() - each.StartNs) / 1e9;
         double margin = Math.Clamp(last / 4, 1, 4);
         Axis time = AxisScales.Linear($"seconds since the {cause}", -margin, last + margin, wanted: 10);
@@ -77,7 +77,7 @@ internal static class FailoverChart
         {
             double y = attempts.Count - i;
             ticks.Add(new Tick(y, Units.Count(failover.Number)));
-            marks.AddRange(failover.Outages.Select(outage =>
+            marks.AddRange(failover.WriteOutages.Select(outage =>
                 new BoxMark(Since(outage.StartNs), Since(outage.EndNs), y - 0.4, y + 0.4, Tone.Purple)
                 {
                     Name = Outages, Hint = $"{Outages} for {Units.Nanos(outage.WriteNs)}", Opacity = 0.45,
@@ -89,7 +89,7 @@ internal static class FailoverChart
 
             if (failover.WritesDownNs is not null)
             {
-                double start = failover.Outages.Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
+                double start = failover.WriteOutages.Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
                 TextMark label = new(start, y, IncidentText.Label(failover, findings), Tone.Ink, Anchor.Left)
                 {
                     Until = time.Max,

@@ -136,8 +136,8 @@ internal static class RolesChart
         // In a series only each failover's longest outage has a label, so that a brief one cannot crowd it out.
         List<(Outage Outage, string Text)> labelled = findings.Series is null
             ? [.. outages.Select(outage => (outage, OutageText.Qualified(outage.WriteNs, outage)))]
-            : [.. findings.Failovers.Where(each => each.Outages.Count > 0)
-                .Select(each => (each.Outages[0], IncidentText.Label(each, findings)))];
+            : [.. findings.Failovers.Where(each => each.WriteOutages.Count > 0)
+                .Select(each => (each.WriteOutages[0], IncidentText.Label(each, findings)))];
         foreach ((int i, (Outage outage, string text)) in labelled.Index())
         {
             double start = Math.Max(x.Min, findings.Clock.Seconds(outage.StartNs));

@@ -26,6 +26,7 @@ internal sealed class Findings
             run.Summary, [.. run.Faults.Where(row => takesAway(row.Kind))], run.Manifest.Nodes,
             () => OperationTimes.Of(run.Windows));
         Incidents = Results.Incidents.Of(run.Summary, run.Faults);
+        FaultOutages = Incidents.SelectMany(each => each.Outages).ToHashSet();
         Stops = OutsideStops.Of(run);
         Total = [.. Ordered(PhaseNames.Measured)];
         Phases = [.. Clock.Phases.Select(p => p.Name).Distinct().Where(HasMetrics)];
@@ -67,6 +68,9 @@ internal sealed class Findings
 
     public IReadOnlyList<Incident> Incidents { get; }
 
+    /// <summary>The outages that belong to an incident, and so may be the work of a fault.</summary>
+    public IReadOnlySet<Outage> FaultOutages { get; }
+
     /// <summary>The incidents in which a primary was taken away, in a series or by a scheduled kill.</summary>
     public IReadOnlyList<Incident> Failovers => [.. Incidents.Where(each => each.Outcome is not null)];
 
@@ -84,7 +88,7 @@ internal sealed class Findings
 
     /// <summary>The outages that the table of failovers does not show.</summary>
     public IReadOnlyList<Outage> OtherOutages =>
-        Series is null ? Outages : [.. Outages.Except(CompletedFailovers.SelectMany(each => each.Outages))];
+        Series is null ? Outages : [.. Outages.Except(CompletedFailovers.SelectMany(each => each.WriteOutages))];
 
     public ReportClock Clock { get; }
     public IReadOnlyList<FaultSpan> Faults { get; }
@@ -156,6 +160,10 @@ internal sealed class Findings
         return s.LostWrites > 0 || (wasRead && s.Check.ContestedKeys == 0) ? s.LostWrites : null;
     }
 
+    /// <summary>Returns the outages of a fault's incident.</summary>
+    public IReadOnlyList<Outage> OutagesOf(int faultId) =>
+        Incidents.FirstOrDefault(each => each.Fault?.Id == faultId)?.Outages ?? [];
+
     /// <summary>Returns the metrics of one phase in display order, omitting operations that never ran.</summary>
     public IEnumerable<OperationSummary> Ordered(string phase)
     {
@@ -204,7 +212,7 @@ internal sealed class Findings
             return null;
         }
 
-        long? stall = Outages.Where(outage => outage.FaultIds.Count > 0 && outage.LengthOf(isRead) > 0)
+        long? stall = FaultOutages.Where(outage => outage.LengthOf(isRead) > 0)
             .Select(outage => (long?)outage.LengthOf(isRead))
             .Append(LongestAtFaults(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs))
             .Max();

@@ -82,7 +82,8 @@ internal static partial class AppNews
         if (back.Where(each => each.Outcome == AppOutcome.Later).MaxBy(each => each.DownNs) is { } late)
         {
             string some = late.Outages.All(outage => outage.IsPartial) ? "partly " : "";
-            yield return new News(NewsRank.LongerOutage, late is { DatabaseDownNs: 0, FaultIds: [] }
+            bool isAlone = late.DatabaseDownNs == 0 && IncidentOf(late, findings).Fault is null;
+            yield return new News(NewsRank.LongerOutage, isAlone
                 ? $"The application was {some}down for {Down(late)}, although the database was not"
                 : $"The application was {some}down for {Down(late)} at {NameOf(late, findings)}, but the database "
                     + $"only for {DatabaseDown(late, findings)}")
@@ -199,7 +200,8 @@ internal static partial class AppNews
             return (outcome == FailoverOutcome.Restarted ? "restart " : "failover ") + Units.Count(incident.Number);
         }
 
-        string kind = incident.Faults is [var first, ..] ? first.Kind : "downtime";
+        Incident first = findings.Incidents.Where(each => each.App == recovery).MinBy(each => each.StartNs)!;
+        string kind = first.Fault?.Kind ?? "downtime";
         return $"the {kind} at {Units.Seconds(findings.Clock.Seconds(recovery.StartNs))}";
     }
 

@@ -27,9 +27,8 @@ internal static class ContainerNews
     public static IEnumerable<News> Effects(Findings findings)
     {
         RunData run = findings.Run;
-        HashSet<int> causes = [.. findings.Outages.SelectMany(outage => outage.FaultIds)];
         if (run.Manifest.Containers?.FirstOrDefault(each => each.IsOnlyAddress) is { } only
-            && run.Faults.Any(fault => fault.Node == only.Node && causes.Contains(fault.Id)))
+            && run.Faults.Any(fault => fault.Node == only.Node && findings.OutagesOf(fault.Id).Count > 0))
         {
             yield return new News(findings.Downs.Count > 0 ? NewsRank.Outage : NewsRank.Stall,
                 $"The load had only the address of {only.Service}, so this is that address's downtime and not the cluster's");

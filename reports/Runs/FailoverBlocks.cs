@@ -43,12 +43,12 @@ internal static class FailoverBlocks
 
     private static string LongestPiece(Incident failover)
     {
-        long? longest = failover.Outages is [var first, ..] ? first.WriteNs : null;
+        long? longest = failover.WriteOutages is [var first, ..] ? first.WriteNs : null;
         return longest < failover.WritesDownNs ? Units.Nanos(longest) : "";
     }
 
     private static string WritesDown(Incident failover) =>
-        IncidentText.WritesDown(failover) + (failover is { Outages: [], WritesDownNs: not null } ? " (longest wait)" : "");
+        IncidentText.WritesDown(failover) + (failover is { WriteOutages: [], WritesDownNs: not null } ? " (longest wait)" : "");
 
     private static string Lost(Incident failover, Findings findings) => failover.LostWrites switch
     {

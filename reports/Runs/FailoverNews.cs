@@ -28,7 +28,7 @@ internal static class FailoverNews
             [var only] => $"1 failover{by}: {Takeover(only, findings.Run)}, and",
             _ => Units.Count(completed.Count, "failover") + by + ":",
         };
-        Outage[] outages = [.. completed.SelectMany(each => each.Outages)];
+        Outage[] outages = [.. completed.SelectMany(each => each.WriteOutages)];
         string some = outages.Length > 0 && outages.All(outage => outage.IsPartial) ? "some " : "";
         string verb = completed.All(each => each.IsStall) ? "waited" : "were down";
         string worst = IncidentText.Worst(findings);

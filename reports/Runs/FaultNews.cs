@@ -52,7 +52,7 @@ internal static class FaultNews
     /// </summary>
     private static string? LongestWait(Findings findings)
     {
-        if (findings.Downs.Count > 0 || findings.Outages.Any(outage => outage.FaultIds.Count > 0))
+        if (findings.Downs.Count > 0 || findings.FaultOutages.Count > 0)
         {
             return null;
         }

@@ -9,14 +9,14 @@ internal static class OutageBlocks
 
     public static Section Of(Findings findings, int maxSentences)
     {
-        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run, isBrief: true);
+        ILookup<Outage, FaultRow> causes = Causes(findings, isBrief: true);
         Table rows = Table.Of(Longest(findings, MaxRows)).Text("start (UTC)", OutageText.TimeOfDay)
             .Number("at", o => Units.Seconds(findings.Clock.Seconds(o.StartNs)))
             .Number("length", o => OutageText.Qualified(o.LengthNs, o))
             .Number("possible", OutageText.Range)
             .Text("affected", o => $"{OutageText.Affected(o)} {OutageText.State(o)}{OutageText.Shorter(o)}{OutageText.Ends(o)}")
             .Text("not answering", o => string.Join(", ", o.Nodes.Select(node => NodeNames.Short(findings.Run, node))))
-            .Text("after", o => OutageText.Causes(o, faults))
+            .Text("after", o => OutageText.Causes([.. causes[o]]))
             .Number("failed or unknown", o => Units.Count(o.Failed))
             .Number("lost writes seen", OutageText.Losses)
             .Number("stale reads after", o => o.StaleReads == 0 ? "" : Units.Count(o.StaleReads));
@@ -31,11 +31,16 @@ internal static class OutageBlocks
 
     public static IEnumerable<string> Sentences(Findings findings, int max, bool isBrief = false)
     {
-        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run, isBrief);
+        ILookup<Outage, FaultRow> causes = Causes(findings, isBrief);
         return Longest(findings, max)
-            .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), faults, isBrief))
+            .Select(outage => OutageText.Sentence(outage, findings.Clock.Nanos(0), [.. causes[outage]], isBrief))
             .Concat(Omitted(findings, max));
     }
+
+    private static ILookup<Outage, FaultRow> Causes(Findings findings, bool isBrief) =>
+        NodeNames.Faults(findings.Run, isBrief)
+            .SelectMany(fault => findings.OutagesOf(fault.Id), (fault, outage) => (Fault: fault, Outage: outage))
+            .ToLookup(pair => pair.Outage, pair => pair.Fault);
 
     /// <summary>Returns the longest outages in order. Stalls fill the remaining places.</summary>
     private static IEnumerable<Outage> Longest(Findings findings, int max) => findings.Outages

@@ -28,12 +28,12 @@ internal static class OutageNews
     /// <summary>Returns the words that keep a reader from blaming an outage on the run's failovers or faults.</summary>
     private static string Prefix(Outage outage, Findings findings)
     {
-        if (findings.OtherOutages.Count < findings.Outages.Count && outage.FaultIds.Count == 0)
+        if (findings.Faults.Count == 0 || findings.FaultOutages.Contains(outage))
         {
-            return ApartFromFailovers;
+            return "";
         }
 
-        return findings.Faults.Count > 0 && outage.FaultIds.Count == 0 ? "apart from the faults, " : "";
+        return findings.OtherOutages.Count < findings.Outages.Count ? ApartFromFailovers : "apart from the faults, ";
     }
 
     private static IEnumerable<News> Sentences(string prefix, Outage[] outages, Findings findings)

@@ -135,7 +135,7 @@ internal static class OverloadNews
         string name = count == 1 ? "the fault" : $"fault {fault.Id} ({fault.Kind})";
         string doubt = FaultSentences.Doubt(recovery.UndisturbedNs is not null);
         string later = $"had not recovered {Units.Nanos(recovery.ObservedNs)} later{ShortfallText.Suffix(recovery)}{doubt}";
-        long back = findings.Outages.Where(outage => outage.FaultIds.Contains(fault.Id)).Select(outage => outage.EndNs)
+        long back = findings.OutagesOf(fault.Id).Select(outage => outage.EndNs)
             .Append(fault.CaughtUpNs ?? fault.HealedNs ?? 0).Max();
         bool isLate = recovery.FromNs + (recovery.UndisturbedNs ?? recovery.TookNs) > back + NotableDelayNanos;
 

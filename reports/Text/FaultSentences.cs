@@ -111,7 +111,7 @@ internal static class FaultSentences
         }
 
         string stalls = string.Join(", ", Stalls(findings));
-        bool isListed = findings.Outages.Any(outage => outage.FaultIds.Count > 0);
+        bool isListed = findings.FaultOutages.Count > 0;
         if (stalls.Length > 0 && !(isBrief && isListed))
         {
             yield return "longest wait at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed)

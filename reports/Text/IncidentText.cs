@@ -42,8 +42,8 @@ internal static class IncidentText
 
     private static bool IsEstimate(Incident failover)
     {
-        bool isJoined = failover.Outages.Count > 1 && failover.Outages.Any(piece => piece.IsPartial);
+        bool isJoined = failover.WriteOutages.Count > 1 && failover.WriteOutages.Any(piece => piece.IsPartial);
         bool isBlindInside = failover.Blind.Count > 0 && !failover.IsLowerBound;
-        return isJoined || isBlindInside || failover.Outages.Take(1).Any(OutageText.IsUncertain);
+        return isJoined || isBlindInside || failover.WriteOutages.Take(1).Any(OutageText.IsUncertain);
     }
 }

@@ -10,6 +10,7 @@ public static class OutageText
     private const double NotableDoubt = 0.1;
 
     /// <param name="originNanos">The start of the measurement.</param>
+    /// <param name="faults">The faults that may have caused it.</param>
     /// <param name="isBrief">True to leave out the ids of the nodes that did not answer.</param>
     public static string Sentence(Outage outage, long originNanos, IReadOnlyList<FaultRow> faults, bool isBrief = false)
     {
@@ -18,9 +19,9 @@ public static class OutageText
             $"{TimeOfDay(outage)} UTC ({Moment(outage, originNanos)}): "
                 + $"{Affected(outage)} {State(outage)} for {Length(outage)}{Shorter(outage)}",
         ];
-        if (outage.FaultIds.Count > 0)
+        if (faults.Count > 0)
         {
-            clauses.Add("after " + Causes(outage, faults));
+            clauses.Add("after " + Causes(faults));
         }
 
         if (outage.Nodes.Count > 0 && !isBrief)
@@ -163,8 +164,8 @@ public static class OutageText
         return outage.HiddenNs == 0 && doubt > Math.Max(WindowSeries.WindowNs, NotableDoubt * outage.LengthNs);
     }
 
-    internal static string Causes(Outage outage, IReadOnlyList<FaultRow> faults) => string.Join(
-        ", ", faults.Where(f => outage.FaultIds.Contains(f.Id)).Select(f => $"{f.Kind} {f.Node}".TrimEnd()).Distinct());
+    internal static string Causes(IReadOnlyList<FaultRow> faults) =>
+        string.Join(", ", faults.Select(fault => $"{fault.Kind} {fault.Node}".TrimEnd()).Distinct());
 
     private static string Bounds(Outage outage)
     {

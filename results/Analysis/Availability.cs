@@ -18,7 +18,7 @@ public static class Availability
     /// fault was applied.</param>
     /// <param name="times">The timings of individual operations. If null, they are estimated from the windows.</param>
     /// <param name="caughtUp">Returns the time at which a fault's nodes caught up, if that was observed.</param>
-    /// <param name="outages">The outages of the run, which give the stalls of the faults that began them.</param>
+    /// <param name="outages">The outages of the run, as <see cref="Incidents.Attribute"/> returns them.</param>
     public static (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Compute(
         IReadOnlyList<WindowRow> rows, IReadOnlyList<FaultRow> faults,
         Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null, Func<FaultRow, long?>? caughtUp = null,
@@ -28,6 +28,7 @@ public static class Availability
         times ??= OperationTimes.Of(faults.Count == 0 ? [] : rows);
         var windows = new ServiceWindows(rows, conditions);
         var end = windows.End;
+        var outagesOf = Incidents.ByFault(outages ?? []);
         List<FaultRow> ordered = [.. faults.OrderBy(fault => fault.Id)];
         var metrics = ordered.ConvertAll(Timed);
         var finder = new RecoveryFinder(windows, metrics, conditions);
@@ -71,11 +72,11 @@ public static class Availability
                     ? times.Within(Math.Max(from, windows.Begin * Window), back).Sum(kind => kind.Ok) : 0,
             };
 
-            // The stall is the length of the fault's outage. Only a stall too short to be one is a single wait.
+            // The stall is the length of the fault's outage, if that began as it struck, and otherwise a single wait.
             long? Stall(bool isRead)
             {
                 var wait = times.Stall(isRead, applied, struck, end * Window);
-                var outage = outages?.FirstOrDefault(each => each.LengthOf(isRead) > 0 && each.EndNs > applied
+                var outage = outagesOf[fault.Id].FirstOrDefault(each => each.LengthOf(isRead) > 0
                     && Math.Abs(each.StartNs - Math.Clamp(each.StartNs, applied, struck)) < Outage.CalmNanos);
                 var isUnrelated = outage is { IsPartial: false } && outage.StartNs > struck
                     && wait < Silences.ShortestNanos;

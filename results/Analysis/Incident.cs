@@ -34,7 +34,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 /// The outages, the successor and the losses that followed from a fault, or from faults that overlap.
 /// <see cref="Incidents"/> builds them.
 /// </summary>
-/// <param name="Outages">The database's outages. A failover has those of writes, longest first.</param>
+/// <param name="Outages">The database's outages, each with its losses.</param>
 public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, IReadOnlyList<Outage> Outages)
 {
     /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
@@ -43,8 +43,11 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     /// <summary>How the application of <c>--app</c> fared. Null without one.</summary>
     public AppRecovery? App { get; init; }
 
-    /// <summary>The fault that took a primary away.</summary>
-    public AppliedFault? Fault => Faults.FirstOrDefault(fault => fault.Id == Failover?.FaultId);
+    /// <summary>The fault that began it. Null if the application was down without one.</summary>
+    public AppliedFault? Fault => Faults is [var first, ..] ? first : null;
+
+    /// <summary>The outages that make up a failover's downtime, longest first.</summary>
+    public IReadOnlyList<Outage> WriteOutages { get; init; } = [];
 
     /// <summary>The number of the failover in its series.</summary>
     public int Number => Failover?.FaultId ?? 0;
@@ -75,14 +78,14 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     public long? WritesDownNs => Failover?.WritesDownNs;
 
     /// <summary>How long an outage had already lasted when the fault came. Null if all was well until then.</summary>
-    public long? DownBeforeNs => Outages.Where(outage => Fault?.CameDuring(Period.Of(outage)) == true)
+    public long? DownBeforeNs => WriteOutages.Where(outage => Fault?.CameDuring(Period.Of(outage)) == true)
         .Max(outage => Fault?.RequestedNs - outage.StartNs);
 
     /// <inheritdoc cref="Failover.LostWrites"/>
     public long? LostWrites => Failover?.LostWrites;
 
-    /// <summary>True if the run did not see all of its outages.</summary>
-    public bool IsLowerBound => HiddenNs > 0 || Outages.Any(outage => outage.IsLowerBound);
+    /// <summary>True if the run did not see all of a failover's downtime.</summary>
+    public bool IsLowerBound => HiddenNs > 0 || WriteOutages.Any(outage => outage.IsLowerBound);
 
     /// <summary>The blind periods of a failover. Those inside an outage count as part of it.</summary>
     public IReadOnlyList<Period> Blind { get; init; } = [];
@@ -92,18 +95,18 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     {
         get
         {
-            var known = Period.Union(Outages.Select(Period.Of));
+            var known = Period.Union(WriteOutages.Select(Period.Of));
             var beside = Blind.Sum(period => period.Length - period.CoveredBy(known));
-            return Math.Max(beside, Outages.Sum(outage => outage.HiddenNs));
+            return Math.Max(beside, WriteOutages.Sum(outage => outage.HiddenNs));
         }
     }
 
     /// <summary>The greatest value that <see cref="WritesDownNs"/> may really have.</summary>
     public long MaxWritesDownNs =>
-        Outages.All(outage => outage.HasEnded) ? (WritesDownNs ?? 0) + HiddenNs : long.MaxValue;
+        WriteOutages.All(outage => outage.HasEnded) ? (WritesDownNs ?? 0) + HiddenNs : long.MaxValue;
 
-    /// <summary>True if no request failed, so that its downtime is only a wait.</summary>
-    public bool IsStall => Outages.All(outage => outage.IsStall);
+    /// <summary>True if no request failed, so that a failover's downtime is only a wait.</summary>
+    public bool IsStall => WriteOutages.All(outage => outage.IsStall);
 
     /// <summary>The application's outages, from which <see cref="AppJudge"/> computes <see cref="App"/>.</summary>
     internal IReadOnlyList<AppOutage> AppOutages { get; init; } = [];

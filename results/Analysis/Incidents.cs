@@ -3,35 +3,35 @@ namespace Testbed.Results;
 /// <summary>Relates faults, outages and failovers to each other.</summary>
 public static class Incidents
 {
-    /// <summary>Reads a run's incidents: its failovers, and then whatever else its application went through.</summary>
+    /// <summary>
+    /// Reads a run's incidents: its failovers, its other faults, and then whatever else its application went through.
+    /// Faults that overlap may share an outage.
+    /// </summary>
     public static List<Incident> Of(Summary run, IEnumerable<FaultRow> rows)
     {
         var failovers = run.Failovers?.Attempts ?? [];
         var faults = AppliedFault.AllOf(rows, failovers);
         var outages = run.Outages ?? [];
-        List<Incident> ofFailovers = [.. failovers.Select(OfFailover)];
-        var others = (run.App?.Recoveries ?? []).Where(app => !ofFailovers.Exists(each => each.App == app));
-        return [.. ofFailovers, .. others.Select(OfApp)];
+        var byFault = ByFault(outages);
+        var others = faults.ExceptBy(failovers.Select(failover => failover.FaultId), fault => fault.Id);
+        List<Incident> ofFaults =
+            [.. failovers.Select(OfFailover), .. others.Select(fault => OfFault(fault.Id, fault.StartNs))];
+        var faultless = (run.App?.Recoveries ?? []).Where(app => !ofFaults.Exists(each => each.App == app));
+        return [.. ofFaults, .. faultless.Select(app => new Incident(app.StartNs, [], []) { App = app })];
+
+        Incident OfFault(int id, long startNs) =>
+            new(startNs, faults.FindAll(fault => fault.Id == id), [.. byFault[id]]) { App = run.App?.RecoveryFrom(id) };
 
         Incident OfFailover(Failover failover)
         {
-            var app = run.App?.RecoveryFrom(failover.FaultId);
-            var own = Among(app?.FaultIds ?? [failover.FaultId]);
             var healed = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.HealedNs;
-            return new Incident(failover.StartNs, own, [.. failover.Outages.Select(index => outages[index])])
+            return OfFault(failover.FaultId, failover.StartNs) with
             {
-                Failover = failover, App = app,
+                Failover = failover,
+                WriteOutages = [.. failover.Outages.Select(index => outages[index])],
                 Blind = BlindDuring(failover.StartNs, healed, failover.RejoinedNs, run.Blind ?? []),
             };
         }
-
-        Incident OfApp(AppRecovery app)
-        {
-            var own = outages.Where(outage => outage.FaultIds.Intersect(app.FaultIds).Any());
-            return new Incident(app.StartNs, Among(app.FaultIds), [.. own]) { App = app };
-        }
-
-        List<AppliedFault> Among(IReadOnlyList<int> ids) => faults.FindAll(fault => ids.Contains(fault.Id));
     }
 
     /// <summary>
@@ -84,6 +84,11 @@ public static class Incidents
     /// <summary>Gives each outage the faults that may have caused it.</summary>
     public static List<Outage> Attribute(IEnumerable<Outage> outages, IReadOnlyList<AppliedFault> faults) =>
         [.. outages.Select(outage => outage with { FaultIds = CausesOf(Period.Of(outage), faults) })];
+
+    /// <summary>Returns the outages that <see cref="Attribute"/> gave to each fault.</summary>
+    internal static ILookup<int, Outage> ByFault(IEnumerable<Outage> outages) => outages
+        .SelectMany(outage => outage.FaultIds, (outage, id) => (Outage: outage, FaultId: id))
+        .ToLookup(pair => pair.FaultId, pair => pair.Outage);
 
     /// <summary>
     /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed

@@ -518,6 +518,22 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Equal(isBlamed, Incidents.Attribute([outage], [fault])[0].FaultIds.Contains(1));
     }
 
+    [Fact]
+    public void An_outage_of_reads_belongs_to_its_failover_but_not_to_the_downtime_of_writes()
+    {
+        var run = Run("--failovers=1").Run;
+        var writes = Assert.Single(run.Summary.Outages!);
+        var reads = new Outage(writes.EndNs + Second, writes.EndNs + (2 * Second), Second, 0) { FaultIds = [1] };
+
+        var findings = new Findings(run with { Summary = run.Summary with { Outages = [writes, reads] } });
+
+        var incident = Assert.Single(findings.Incidents);
+        Assert.Equal([writes, reads], incident.Outages);
+        Assert.Equal([writes], incident.WriteOutages);
+        Assert.False(incident.IsLowerBound);
+        Assert.DoesNotContain("part from", RunHeadline.Of(findings).Whole, StringComparison.Ordinal);
+    }
+
     [Theory]
     [InlineData(0.1, true)]
     [InlineData(1.9, false)]

@@ -291,6 +291,20 @@ public sealed class AvailabilityTests
         Assert.Equal(RecoveryState.TooShort, Assert.Single(recoveries).State);
     }
 
+    [Theory]
+    [InlineData(10_200, false)]
+    [InlineData(10_800, true)]
+    public void An_outage_is_the_stall_of_a_fault_only_if_it_is_attributed_to_that_fault(long healedMs, bool isOfBoth)
+    {
+        FaultRow[] kills = [Kill(10 * Second, healedMs * Ms), Kill(10_500 * Ms, 20 * Second) with { Id = 2 }];
+        Outage shard = new(10_500 * Ms, 13_500 * Ms, 0, 3 * Second) { IsPartial = true };
+        var outages = Incidents.Attribute([shard], AppliedFault.AllOf(kills, []));
+
+        var (faults, _) = Availability.Compute(Windows(0, 300, (_, _) => "ok"), kills, outages: outages);
+
+        Assert.Equal([isOfBoth, true], faults.Select(fault => fault.WriteStallNs == shard.WriteNs));
+    }
+
     private static RecoveryMetrics RecoveryIn(List<WindowRow> windows) => Assert.Single(
         Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)], caughtUp: _ => 15 * Second).Recoveries);
 
