@@ -28,12 +28,17 @@ internal static class OutageNews
     /// <summary>Returns the words that keep a reader from blaming an outage on the run's failovers or faults.</summary>
     private static string Prefix(Outage outage, Findings findings)
     {
-        if (findings.Faults.Count == 0 || findings.FaultOutages.Contains(outage))
+        if (findings.FaultOutages.Contains(outage))
         {
             return "";
         }
 
-        return findings.OtherOutages.Count < findings.Outages.Count ? ApartFromFailovers : "apart from the faults, ";
+        if (findings.OtherOutages.Count < findings.Outages.Count)
+        {
+            return ApartFromFailovers;
+        }
+
+        return findings.Faults.Count > 0 ? "apart from the faults, " : "";
     }
 
     private static IEnumerable<News> Sentences(string prefix, Outage[] outages, Findings findings)

@@ -34,7 +34,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 /// The outages, the successor and the losses that followed from a fault, or from faults that overlap.
 /// <see cref="Incidents"/> builds them.
 /// </summary>
-/// <param name="Outages">The database's outages, each with its losses.</param>
+/// <param name="Outages">The database's outages.</param>
 public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, IReadOnlyList<Outage> Outages)
 {
     /// <summary>A node that rejoins can cause an outage for this long after its fault was healed.</summary>
@@ -43,7 +43,7 @@ public sealed record Incident(long StartNs, IReadOnlyList<AppliedFault> Faults, 
     /// <summary>How the application of <c>--app</c> fared. Null without one.</summary>
     public AppRecovery? App { get; init; }
 
-    /// <summary>The fault that began it. Null if the application was down without one.</summary>
+    /// <summary>The fault that began it. Null if there was none, or if a failover's row is missing.</summary>
     public AppliedFault? Fault => Faults is [var first, ..] ? first : null;
 
     /// <summary>The outages that make up a failover's downtime, longest first.</summary>

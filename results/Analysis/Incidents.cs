@@ -13,19 +13,28 @@ public static class Incidents
         var faults = AppliedFault.AllOf(rows, failovers);
         var outages = run.Outages ?? [];
         var byFault = ByFault(outages);
-        var others = faults.ExceptBy(failovers.Select(failover => failover.FaultId), fault => fault.Id);
+
+        // The summary names the faults too, which helps if their rows could not be read.
+        var summarized = from fault in run.Faults
+                         where fault.AppliedNs is not null
+                         select new AppliedFault(fault.Id, fault.AppliedNs!.Value, fault.HealedNs, null)
+                         {
+                             Kind = fault.Kind,
+                         };
+        var others = faults.Concat(summarized).ExceptBy(failovers.Select(each => each.FaultId), fault => fault.Id);
         List<Incident> ofFaults =
-            [.. failovers.Select(OfFailover), .. others.Select(fault => OfFault(fault.Id, fault.StartNs))];
+            [.. failovers.Select(OfFailover), .. others.Select(fault => OfFault(fault.Id, fault.StartNs, [fault]))];
         var faultless = (run.App?.Recoveries ?? []).Where(app => !ofFaults.Exists(each => each.App == app));
         return [.. ofFaults, .. faultless.Select(app => new Incident(app.StartNs, [], []) { App = app })];
 
-        Incident OfFault(int id, long startNs) =>
-            new(startNs, faults.FindAll(fault => fault.Id == id), [.. byFault[id]]) { App = run.App?.RecoveryFrom(id) };
+        Incident OfFault(int id, long startNs, List<AppliedFault> own) =>
+            new(startNs, own, [.. byFault[id]]) { App = run.App?.RecoveryFrom(id) };
 
         Incident OfFailover(Failover failover)
         {
             var healed = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.HealedNs;
-            return OfFault(failover.FaultId, failover.StartNs) with
+            var own = faults.FindAll(fault => fault.Id == failover.FaultId);
+            return OfFault(failover.FaultId, failover.StartNs, own) with
             {
                 Failover = failover,
                 WriteOutages = [.. failover.Outages.Select(index => outages[index])],

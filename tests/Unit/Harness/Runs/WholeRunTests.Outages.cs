@@ -29,8 +29,9 @@ public sealed partial class WholeRunTests
         Assert.All([summary.Faults[0].WriteStallNs, findings.WriteStallNs], each => Assert.Equal(outage.WriteNs, each));
         Assert.InRange(summary.KeyOutage!.WriteNs, 1, outage.WriteNs);
         Assert.Equal(findings.Attempted - findings.Good, outage.Failed);
-        Assert.Contains("after kill n1; n1 not answering", OutageText.Sentence(outage, 0, findings.Run.Faults),
+        Assert.Contains("after kill n1; n1 not answering", Assert.Single(OutageBlocks.Sentences(findings, 1)),
             StringComparison.Ordinal);
+        Assert.Equal([outage], Assert.Single(Incidents.Of(summary, rows: [])).Outages);
         Assert.Matches(@"^VALID  1 of 3 nodes was killed\. Down for 1\.\d\d s at \d\d:\d\d:\d\d UTC\. \d+ % of the operations did not succeed\. "
             + @"No lost write was seen\. The p99 of \w+ was ", "VALID  " + RunHeadline.Of(findings).Whole);
     }
