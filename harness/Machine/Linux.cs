@@ -71,8 +71,22 @@ internal static class Linux
         var noFollow = followsLink ? 0 : IsArm ? 0x8000 : 0x20000;
         var file = OpenFile(
             Text(path), flags | noFollow | CloseOnExec | NonBlocking, UnixFileMode.UserRead | UnixFileMode.UserWrite);
-        return file >= 0 ? new SafeFileHandle(file, ownsHandle: true)
-            : LastError == NoSuchFile ? null : throw Failure(path);
+        if (file < 0)
+        {
+            return LastError == NoSuchFile ? null : throw Failure(path);
+        }
+
+        // O_NONBLOCK only keeps the opening of a FIFO from blocking. If it stayed, RandomAccess would ignore offsets.
+        const int SetStatusFlags = 4;
+        var handle = new SafeFileHandle(file, ownsHandle: true);
+        if ((flags & PathOnly) == 0 && Fcntl(handle, SetStatusFlags, flags) < 0)
+        {
+            var failure = Failure(path);
+            handle.Dispose();
+            throw failure;
+        }
+
+        return handle;
     }
 
     /// <summary>Lists a directory. Returns an empty array if the directory does not exist.</summary>
@@ -226,6 +240,9 @@ internal static class Linux
 
     [DllImport("libc", EntryPoint = "open", SetLastError = true)]
     private static extern int OpenFile(byte[] path, int flags, UnixFileMode mode);
+
+    [DllImport("libc", EntryPoint = "fcntl", SetLastError = true)]
+    private static extern int Fcntl(SafeFileHandle file, int command, int argument);
 
     [DllImport("libc", EntryPoint = "lseek", SetLastError = true)]
     private static extern long Lseek(SafeFileHandle file, long offset, int whence);

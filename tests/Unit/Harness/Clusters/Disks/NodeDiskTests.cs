@@ -267,6 +267,19 @@ public sealed class NodeDiskTests : IDisposable
         Assert.Equal(uncounted, tally.Uncounted);
     }
 
+    [Fact]
+    public void A_file_opened_without_a_lock_is_read_and_written_at_the_given_offsets()
+    {
+        using var file = Linux.Open(In("old"), Linux.ReadWrite)!;
+        var last = new byte[1];
+
+        RandomAccess.Write(file, "7"u8, fileOffset: 2);
+        _ = RandomAccess.Read(file, last, fileOffset: 2);
+
+        Assert.Equal("old=007", Contents());
+        Assert.Equal("7"u8, last);
+    }
+
     private string In(string name) => _scratch.In("data", name);
 
     private void Run(string script) => Run(script, new SyncWatch(0, new SyncTally(), () => true, _disk));
