@@ -6,7 +6,7 @@
 # are up to date, but does not wait for them. Set TESTBED_NODE_PROGRAM, even to an empty value, to skip all that.
 set -e
 root=$(CDPATH='' cd -- "$(dirname -- "$0")" && pwd)
-program=$root/harness/bin/Release/net10.0/harness
+program=$root/harness/bin/Release/net11.0/harness
 stamp=$program.dll
 native=$root/artifacts/native
 log=$root/artifacts/build.log

@@ -81,7 +81,7 @@ done
 cd "$root"
 dotnet --version >/dev/null 2>&1 || {
   others=$(dotnet --list-sdks 2>/dev/null | cut -d' ' -f1 | paste -sd' ' -)
-  fail "the .NET 10 SDK is missing${others:+ (installed: $others)}: https://dotnet.microsoft.com/download"
+  fail "the .NET 11 SDK is missing${others:+ (installed: $others)}: https://dotnet.microsoft.com/download"
 }
 # Give each build its own version, because NuGet treats packages with the same version as identical.
 HarnessBuild=$(date +%s)

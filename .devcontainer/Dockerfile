@@ -1,5 +1,5 @@
 # Linux for the harness and the store that it tests; see docs/start/platforms.md.
-ARG BASE=mcr.microsoft.com/dotnet/sdk:10.0
+ARG BASE=mcr.microsoft.com/dotnet/sdk:11.0
 
 # The dev container: all that the clone needs to be built and tested.
 FROM $BASE AS tools

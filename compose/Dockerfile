@@ -3,7 +3,7 @@
 #   docker build -f compose/Dockerfile -t testbed-node:local .
 # Without access to a registry, `harness cluster image` creates the same image from an existing build of the node.
 
-FROM mcr.microsoft.com/dotnet/sdk:10.0 AS build
+FROM mcr.microsoft.com/dotnet/sdk:11.0 AS build
 RUN apt-get update \
  && apt-get install -y --no-install-recommends clang zlib1g-dev \
  && rm -rf /var/lib/apt/lists/*
@@ -16,7 +16,7 @@ RUN runtime=linux-$(uname -m | sed -e s/x86_64/x64/ -e s/aarch64/arm64/) \
  && mkdir -p /image/data \
  && cp /publish/testbed-node /image/
 
-FROM mcr.microsoft.com/dotnet/runtime-deps:10.0-noble-chiseled
+FROM mcr.microsoft.com/dotnet/runtime-deps:11.0-resolute-chiseled
 COPY --from=build /image/testbed-node /testbed-node
 COPY --from=build --chown=65532:65532 /image/data /data
 USER 65532:65532

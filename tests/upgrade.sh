@@ -7,7 +7,7 @@
 set -eu
 root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 harness=${HARNESS:-$root/harness.sh}
-today=${NODE:-$root/harness/bin/Release/net10.0/node/testbed-node}
+today=${NODE:-$root/harness/bin/Release/net11.0/node/testbed-node}
 kept=$root/artifacts/releases
 releases='2abd54a b8afb92 eaafa815 6a48e52e 1b876868 c927ebd9 297faf14 0de277f9 66dd8d7a bf7c1324 d376afa8'
 export TESTBED_NODE_PROGRAM=''

@@ -58,7 +58,7 @@ jobs:
           config: .github/kind.yml
           kubeconfig: /tmp/kubeconfig
       - run: dotnet build -c Release
-      - run: harness/bin/Release/net10.0/harness image --file /tmp/testbed.tar
+      - run: harness/bin/Release/net11.0/harness image --file /tmp/testbed.tar
       - run: kind load image-archive /tmp/testbed.tar
       - run: dotnet test -c Release --no-build --project tests/EndToEnd --filter-namespace '*.Kubernetes'
   upgrade:
@@ -145,7 +145,7 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
-      - run: tests/smoke.sh harness/bin/Release/net10.0/node ${{ matrix.harness }}
+      - run: tests/smoke.sh harness/bin/Release/net11.0/node ${{ matrix.harness }}
       # With CI set, a test would fail instead of being skipped where it lacks a program of Linux.
       - run: env -u CI dotnet test -c Release --max-parallel-test-modules 1
         if: ${{ !cancelled() }}

@@ -10,7 +10,7 @@ version=0.11.0-example.$(date +%s)
 cache=$(dotnet nuget locals global-packages --list | sed 's/^[^:]*: //')
 finish() {
   status=$?
-  runs=$work/example/bin/Release/net10.0/results/runs
+  runs=$work/example/bin/Release/net11.0/results/runs
   if [ "$status" != 0 ] && [ -d "$runs" ]; then
     kept=$(mktemp -d "${TMPDIR:-/tmp}/testbed-example.XXXXXX")
     mv "$runs" "$kept"

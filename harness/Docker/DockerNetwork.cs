@@ -38,10 +38,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
 
     public NetworkingConfig Endpoint(string address) => new()
     {
-        EndpointsConfig = new Dictionary<string, EndpointSettings>
-        {
-            [Id] = new EndpointSettings { IPAMConfig = new EndpointIPAMConfig { IPv4Address = address } },
-        },
+        EndpointsConfig = new Dictionary<string, EndpointSettings> { [Id] = SettingsFor(address) },
     };
 
     /// <summary>
@@ -86,7 +83,7 @@ internal sealed record DockerNetwork(string Id, string Prefix)
     {
         var request = new NetworkConnectParameters
         {
-            Container = container, EndpointConfig = Endpoint(Prefix + ".2").EndpointsConfig[Id],
+            Container = container, EndpointConfig = SettingsFor(Prefix + ".2"),
         };
         try
         {
@@ -120,6 +117,9 @@ internal sealed record DockerNetwork(string Id, string Prefix)
            where length >= ShortestRoutePrefix
            select new IPNetwork(new IPAddress(Convert.ToUInt32(columns[1], 16)), length),
     ];
+
+    private static EndpointSettings SettingsFor(string address) =>
+        new() { IPAMConfig = new EndpointIPAMConfig { IPv4Address = address } };
 
     private static bool Overlaps(string prefix, List<IPNetwork> others)
     {

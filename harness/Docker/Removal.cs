@@ -93,15 +93,15 @@ internal static class Removal
     /// by name.
     /// </summary>
     public static Task<int> ImagesAsync(Engine engine) => ImagesAsync(engine, images => images
-        .Where(image => !image.Labels.Contains(new(ContainerLabels.Title, ContainerLayout.HarnessImage)))
+        .Where(image => image.Labels?.Contains(new(ContainerLabels.Title, ContainerLayout.HarnessImage)) == false)
         .SelectMany(image => image.RepoTags is { Count: > 0 } tags ? tags : [image.ID]));
 
     /// <summary>
     /// Removes all but the newest images of a repository. Images that have another tag or are in use are kept.
     /// </summary>
     public static Task OldImagesAsync(Engine engine, string repository, int kept) => ImagesAsync(engine, all => all
-        .Where(image => image.RepoTags is [var tag] && tag == $"{repository}:{image.Labels[ContainerLabels.Image]}")
-        .OrderByDescending(image => image.Created).Skip(kept).Select(image => image.RepoTags[0]));
+        .Where(image => image.RepoTags is [var tag] && tag == $"{repository}:{image.Labels?[ContainerLabels.Image]}")
+        .OrderByDescending(image => image.Created).Skip(kept).SelectMany(image => image.RepoTags ?? []));
 
     private static async Task<int> ImagesAsync(
         Engine engine, Func<IList<ImagesListResponse>, IEnumerable<string>> choose)
@@ -150,14 +150,16 @@ internal static class Removal
         Engine.CallAsync<IEnumerable<Part>[]>(async cancel =>
         {
             var (api, filter) = (engine.Client, Engine.Filter(ContainerLabels.Cluster, cluster));
+
+            // The filter selects by a label, so every part has labels.
             return
             [
                 (await api.Containers.ListContainersAsync(new() { All = true, Filters = filter }, cancel))
-                    .Select(each => new Part(each.Labels, () => ContainerAsync(api.Containers, each.ID))),
+                    .Select(each => new Part(each.Labels!, () => ContainerAsync(api.Containers, each.ID))),
                 (await api.Networks.ListNetworksAsync(new() { Filters = filter }, cancel))
-                    .Select(n => new Part(n.Labels, () => NetworkAsync(api.Networks, n.ID, n.Labels))),
+                    .Select(n => new Part(n.Labels!, () => NetworkAsync(api.Networks, n.ID, n.Labels!))),
                 ((await api.Volumes.ListAsync(new() { Filters = filter }, cancel)).Volumes ?? [])
-                    .Select(v => new Part(v.Labels, () => TryAsync(c => api.Volumes.RemoveAsync(v.Name, true, c)))),
+                    .Select(v => new Part(v.Labels!, () => TryAsync(c => api.Volumes.RemoveAsync(v.Name, true, c)))),
             ];
         });
 

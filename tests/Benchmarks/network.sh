@@ -64,7 +64,7 @@ start_redis() {
 # across MILLISECONDS: starts a relay, and sets its address.
 across() {
   [ -z "$relay" ] || kill "$relay"
-  exec 3< <(exec "$here/bin/Release/net10.0/Testbed.Benchmarks" relay "127.0.0.1:$port" "$1")
+  exec 3< <(exec "$here/bin/Release/net11.0/Testbed.Benchmarks" relay "127.0.0.1:$port" "$1")
   relay=$!
   read -r address <&3
 }

@@ -33,7 +33,7 @@ keep_build() {
   rm -rf "$attempt"
   if [ -z "$harness" ]; then
     command -v gcc clang >/dev/null || fail "the nodes are compiled with Native AOT; install gcc or clang"
-    harness=$root/harness/bin/Release/net10.0/harness
+    harness=$root/harness/bin/Release/net11.0/harness
     node=$root/artifacts/native/testbed-node
     env -u TESTBED_NODE_PROGRAM "$root/harness.sh" --native "${trial[@]}" --results "$attempt" || fail "a trial in Docker failed"
   fi

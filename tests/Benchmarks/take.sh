@@ -27,7 +27,7 @@ fail() {
 }
 
 # What a benchmark says of the machine, up to the first empty line, is not repeated on the page.
-benchmark() { dotnet tests/Benchmarks/bin/Release/net10.0/Testbed.Benchmarks.dll "$@" | sed '1,/^$/d'; }
+benchmark() { dotnet tests/Benchmarks/bin/Release/net11.0/Testbed.Benchmarks.dll "$@" | sed '1,/^$/d'; }
 
 # Percent of CPU time that is taken now.
 busy() {

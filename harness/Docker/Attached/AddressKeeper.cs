@@ -95,7 +95,8 @@ internal sealed class AddressKeeper(IAddressEngine engine)
             var placeholder = await engine.StartPlaceholderAsync(id);
             placeholders.Add(placeholder);
             network = await engine.InspectAsync(id);
-            if (network.Containers.TryGetValue(placeholder, out var own) && own.IPv4Address.Split('/')[0] == address)
+            if (network.Containers?.TryGetValue(placeholder, out var own) == true
+                && own.IPv4Address.Split('/')[0] == address)
             {
                 await engine.RemoveAsync(placeholder);
                 placeholders.Remove(placeholder);

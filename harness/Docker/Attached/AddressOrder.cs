@@ -1,4 +1,5 @@
 using System.Buffers.Binary;
+using System.Diagnostics.CodeAnalysis;
 using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
@@ -24,8 +25,13 @@ internal static class AddressOrder
     private static IEnumerable<long> FreeIn(NetworkResponse network)
     {
         var used = (network.Containers?.Values ?? []).Select(each => each.IPv4Address).Where(IsV4).Select(NumberOf);
-        foreach (var pool in (network.IPAM?.Config ?? []).Where(each => IsV4(each.Subnet)))
+        foreach (var pool in network.IPAM?.Config ?? [])
         {
+            if (!IsV4(pool.Subnet))
+            {
+                continue;
+            }
+
             var subnet = BoundsOf(pool.Subnet);
             var range = IsV4(pool.IPRange) ? BoundsOf(pool.IPRange) : subnet;
             var first = Math.Max(range.First, subnet.First + 1);
@@ -44,7 +50,8 @@ internal static class AddressOrder
         }
     }
 
-    private static bool IsV4(string? address) => address?.Contains('.', StringComparison.Ordinal) == true;
+    private static bool IsV4([NotNullWhen(true)] string? address) =>
+        address?.Contains('.', StringComparison.Ordinal) == true;
 
     private static (long First, long Last) BoundsOf(string prefix)
     {

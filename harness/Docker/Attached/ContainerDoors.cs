@@ -104,7 +104,7 @@ internal sealed class ContainerDoors(Engine engine, string access) : IAsyncDispo
             && network.Labels?.Contains(new(ContainerListing.ProjectLabel, project)) == true;
         var range = network.IPAM?.Config?.FirstOrDefault(
             each => IPNetwork.TryParse(each.Subnet, out var subnet) && subnet.Contains(address));
-        if (!isOwn || range is null)
+        if (!isOwn || range?.Subnet is null)
         {
             return false;
         }

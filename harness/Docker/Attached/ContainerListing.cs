@@ -102,7 +102,8 @@ internal static class ContainerListing
     }
 
     // A prefix of an id counts only at the length that "docker ps" prints: "db" is also a hexadecimal number.
-    private static bool IsCalled(ContainerListResponse container, string name) => container.Names.Contains("/" + name)
+    private static bool IsCalled(ContainerListResponse container, string name) =>
+        container.Names?.Contains("/" + name) == true
         || (name.Length >= 12 && container.ID.StartsWith(name, StringComparison.Ordinal));
 
     private static string? Label(ContainerListResponse container, string name) =>

@@ -115,9 +115,10 @@ internal sealed class ContainerUndo(Engine engine, Toolbox toolbox, string run)
         var listed = await Engine.CallAsync(c =>
             engine.Client.Volumes.ListAsync(new() { Filters = Engine.Filter(Label) }, c));
         List<Entry> entries = [];
-        foreach (var volume in (listed.Volumes ?? []).Where(volume => matches(volume.Labels)))
+        foreach (var volume in listed.Volumes ?? [])
         {
-            if (volume.Labels[Label].Split(' ', 5) is [var id, var name, var word, var number, var addresses]
+            if (volume.Labels is { } labels && matches(labels)
+                && labels[Label].Split(' ', 5) is [var id, var name, var word, var number, var addresses]
                 && Enum.TryParse<UndoStep>(word, out var step)
                 && long.TryParse(number, CultureInfo.InvariantCulture, out var value))
             {

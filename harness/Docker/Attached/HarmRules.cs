@@ -23,10 +23,11 @@ internal static class HarmRules
             var guest = running.FirstOrDefault(each => each.HostConfig?.NetworkMode?.Split(':') is ["container", var host]
                 && (host == node.Name || node.Id.StartsWith(host, StringComparison.Ordinal))
                 && each.Labels?.ContainsKey(Clusters.Containers.ContainerLabels.Cluster) != true);
+            var guestName = guest?.Names?[0].TrimStart('/') ?? guest?.ID;
             var inMemory = await MemoryMountsAsync(engine, container);
             foreach (var kind in options.Faults)
             {
-                var why = WhyNot(kind, container, node, guest?.Names[0].TrimStart('/'), inMemory);
+                var why = WhyNot(kind, container, node, guestName, inMemory);
                 UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {node.Name}: {why}"));
             }
         }

@@ -10,7 +10,7 @@ internal static class CalibrationRuns
     public const string Output = "artifacts/calibration";
 
     // The copy next to the benchmarks lacks a library that gRPC, NATS and Docker need.
-    private const string HarnessDirectory = "harness/bin/Release/net10.0";
+    private const string HarnessDirectory = "harness/bin/Release/net11.0";
 
     private const string Common = $"run --workload a --records 100 --max-lag 5s --no-report --results {Output}";
 

@@ -20,7 +20,7 @@ public sealed partial class NoticeTests
         var named = Works().Matches(notices).SelectMany(line => line.Value.Split(", ")).ToList();
         using var locks = JsonDocument.Parse(File.ReadAllText(
             Path.Combine(ProjectReferenceTests.Root, project, "packages.lock.json")));
-        var packages = locks.RootElement.GetProperty("dependencies").GetProperty("net10.0").EnumerateObject()
+        var packages = locks.RootElement.GetProperty("dependencies").GetProperty("net11.0").EnumerateObject()
             .Where(package => package.Value.GetProperty("type").GetString() != "Project")
             .Select(package => package.Name).Except(NotShipped).ToList();
 

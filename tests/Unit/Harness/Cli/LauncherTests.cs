@@ -16,7 +16,7 @@ public sealed class LauncherTests : IDisposable
         if [ "$1" = build ]; then
           [ ! -f broken ] || { echo 'Page.cs: error CS1002'; exit 1; }
           printf '  Testbed.Node -> testbed-node.dll\nBuild succeeded.\n'
-          directory=harness/bin/Release/net10.0 name=harness
+          directory=harness/bin/Release/net11.0 name=harness
         else
           [ ! -f fails ] || exit 1
           directory=artifacts/native/built name=testbed-node

@@ -79,7 +79,7 @@ public sealed class SourceTreeTests : IDisposable
               <PropertyGroup>
                 <OutputType>Exe</OutputType>
                 <AssemblyName>testbed-node</AssemblyName>
-                <TargetFramework>net10.0</TargetFramework>
+                <TargetFramework>net11.0</TargetFramework>
               </PropertyGroup>
             </Project>
             """);

@@ -30,7 +30,7 @@ public sealed class EngineVariantTests
 
         var plan = new ClusterContainers(engine, options).Plan("n0", "image", []);
 
-        Assert.Equal(isSet, plan.HostConfig!.SecurityOpt.Contains("no-new-privileges"));
+        Assert.Equal(isSet, plan.HostConfig!.SecurityOpt!.Contains("no-new-privileges"));
     }
 
     [Theory]
