@@ -19,9 +19,9 @@ for commit in $releases; do
   echo "building the node of $commit ..."
   mkdir -p "$kept/$commit/source"
   git -C "$root" archive "$commit" | tar -x -C "$kept/$commit/source"
-  # A release must build with today's SDK, and in spite of today's advisories.
+  # A release must build and run with today's .NET, and in spite of today's advisories.
   dotnet build "$kept/$commit/source/nodes/Node" -c Release -m:1 -v q --nologo -o "$kept/$commit/node" \
-    -p:RestoreLockedMode=false -p:NuGetAudit=false \
+    -p:RestoreLockedMode=false -p:NuGetAudit=false -p:RollForward=Major \
     -p:RunAnalyzers=false -p:CompileInAdvance=false -p:SourceRevisionId="$(git -C "$root" rev-parse "$commit")"
   rm -rf "$kept/$commit/source"
   touch "$kept/$commit/built"

@@ -85,14 +85,16 @@ internal sealed class NodeBuilds(string directory, string cache, Action<string> 
         await tree.CheckOutAsync(commit, source, cancel);
         try
         {
+            // An old commit may pin an SDK that is no longer installed.
+            File.Delete(Path.Combine(source, "global.json"));
             var output = Path.Combine(source, "artifacts", "gate");
             var result = await ProgramRun.RunAsync(
             [
                 "dotnet", "publish", Path.Combine("nodes", "Node"), "-c", "Release", "-o", output,
                 "-p:CompileInAdvance=false", "--nologo", "--disable-build-servers",
 
-                // An old commit must still build with the current SDK and despite newer security advisories.
-                "-p:RestoreLockedMode=false", "-p:NuGetAudit=false",
+                // An old commit must still build and run with the current .NET, despite newer security advisories.
+                "-p:RestoreLockedMode=false", "-p:NuGetAudit=false", "-p:RollForward=Major",
                 .. kind switch
                 {
                     ProgramBuild.Aot => (string[])["-r", OwnPlatform.Name, "-p:PublishAot=true"],

@@ -69,10 +69,10 @@ public sealed class SourceTreeTests : IDisposable
     }
 
     [Fact]
-    public async Task A_commit_is_built_once_and_one_that_does_not_compile_says_why_in_one_line()
+    public async Task A_commit_is_built_once_whichever_SDK_it_pins_and_one_that_does_not_compile_says_why_in_one_line()
     {
         var root = await RepositoryAsync();
-        File.WriteAllText(Path.Combine(root, "global.json"), "{}");
+        File.WriteAllText(Path.Combine(root, "global.json"), """{ "sdk": { "version": "3.1.100" } }""");
         File.WriteAllText(Path.Combine(root, "Directory.Build.props"), "<Project />");
         File.WriteAllText(Path.Combine(root, "nodes", "Node", "Testbed.Node.csproj"), """
             <Project Sdk="Microsoft.NET.Sdk">
