@@ -16,6 +16,9 @@ jobs:
       - uses: actions/setup-dotnet@v6
         with:
           global-json-file: global.json
+      - uses: actions/setup-node@v7
+        with:
+          node-version: 26
       - uses: mamba-org/setup-micromamba@v3
         with:
           init-shell: none
