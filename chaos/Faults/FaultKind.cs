@@ -1,4 +1,3 @@
-using System.Globalization;
 using Testbed.Operations;
 
 namespace Testbed.Faults;
@@ -161,9 +160,8 @@ public sealed record FaultArgument
 
     public required double Max { get; init; }
 
-    /// <summary>Formats a value so that it parses back unchanged. Converting to decimal avoids exponents.</summary>
-    public Func<double, string> Writes { get; init; } =
-        value => ((decimal)value).ToString(CultureInfo.InvariantCulture);
+    /// <summary>Formats a value so that it parses back unchanged.</summary>
+    public Func<double, string> Writes { get; init; } = Quantity.Text;
 
     /// <summary>Returns a hint for the error message if the text is ambiguous, or an empty string otherwise.</summary>
     public Func<string, string> Doubt { get; init; } = _ => "";

@@ -75,6 +75,15 @@ public static partial class Quantity
             ? ", and its comma or point is ambiguous: write 2000 or 2,000 for thousands, 1.5 for a fraction"
             : "";
 
+    /// <summary>Formats a number with up to 15 significant digits and no exponent, so that it parses back.</summary>
+    internal static string Text(double value)
+    {
+        // A cast would keep the error of the binary fraction, and print 0.1 as 0.1000000000000000055511151231.
+        var digits = value.ToString("G15", CultureInfo.InvariantCulture);
+        var number = decimal.Parse(digits, NumberStyles.Float, CultureInfo.InvariantCulture);
+        return number.ToString(CultureInfo.InvariantCulture);
+    }
+
     private static bool TryWhole(string text, Dictionary<string, decimal> units, out long whole)
     {
         whole = 0;

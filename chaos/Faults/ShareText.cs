@@ -22,8 +22,7 @@ public static class ShareText
     /// <summary>
     /// Formats a percentage, such as <c>0.5%</c>. The result round-trips through <see cref="Percent"/>.
     /// </summary>
-    public static string PercentText(double percent) =>
-        ((decimal)percent).ToString(CultureInfo.InvariantCulture) + "%";
+    public static string PercentText(double percent) => Quantity.Text(percent) + "%";
 
     /// <summary>
     /// Returns the possible interpretations of a number without a % sign. For example, 0.2 could mean 0.2% or 20%.

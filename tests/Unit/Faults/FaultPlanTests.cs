@@ -306,6 +306,8 @@ public sealed class FaultPlanTests
     [InlineData("slow-link:1@1s rate 1.5MB", "rate 1500KB")]
     [InlineData("slow-link:1@1s rate 123457", "rate 123457")]
     [InlineData("lossy-link:1@1s", "loss 5%")]
+    [InlineData("lossy-link:1@1s loss 0.1%", "loss 0.1%")]
+    [InlineData("lossy-link:1@1s loss 12.3%", "loss 12.3%")]
     [InlineData("lossy-link:1@1s reorder 25 duplicate 0.5%", "duplicate 0.5% reorder 25%")]
     public void How_bad_a_link_shall_be_is_said_behind_its_time(string text, string asked)
     {

@@ -46,5 +46,6 @@ public sealed class ShareTextTests
         };
         var plan = FaultPlanCompiler.Compile(new FaultRequest { Faults = [text] }, limits, 7);
         Assert.Equal([share], Assert.Single(plan.Faults).Amounts);
+        Assert.Equal(FormattableString.Invariant($"{share}"), plan.Faults[0].Kind.Arguments[0].Writes(share));
     }
 }

@@ -106,10 +106,10 @@ internal sealed partial class RecomputedSummary
         + @"|recoveries\.0\.observed_ns|failovers\.attempts\.0\.takeover_ns)\b")]
     private static partial Regex NotOfAHistory();
 
-    private static double? Micros(IEnumerable<double> nanos, double share)
+    private static double? Micros(IEnumerable<double> nanos, decimal share)
     {
         double[] sorted = [.. nanos.Order()];
-        return sorted.Length > 0 && sorted[(int)Math.Ceiling(sorted.Length * (decimal)share) - 1] is var value
+        return sorted.Length > 0 && sorted[(int)Math.Ceiling(sorted.Length * share) - 1] is var value
             && double.IsFinite(value) ? value / 1000 : null;
     }
 
@@ -169,8 +169,8 @@ internal sealed partial class RecomputedSummary
         Values[path + "goodput_per_second"] = good.Count / (spans.Sum(span => span.Until - span.From) / 1e9);
         Values[path + "latency_mean_us"] = Values[path + "service_mean_us"] = good.Average(ns => (double?)ns) / 1000;
         Values[path + "latency_max_us"] = Micros(good, 1);
-        foreach (var (name, share) in new[] { ("50", 0.5), ("90", 0.9), ("95", 0.95), ("99", 0.99),
-            ("999", 0.999) })
+        foreach (var (name, share) in new[] { ("50", 0.5m), ("90", 0.9m), ("95", 0.95m), ("99", 0.99m),
+            ("999", 0.999m) })
         {
             Values[$"{path}latency_p{name}_us"] = Values[$"{path}service_p{name}_us"] = Micros(good, share);
             Values[$"{path}offered_p{name}_us"] = Micros(due.Select(o => o.Latency), share);
@@ -247,8 +247,8 @@ internal sealed partial class RecomputedSummary
             var (from, until) = (string)row!["when"]! == "before" ? (_from, start - Window) : (end, _until);
             var due = Due((string)row["operation"]! == "read", (from + Second - 1) / Second * Second, until / Second * Second);
             Values[$"outside_outages.{i}.sent"] = due.Count;
-            Values[$"outside_outages.{i}.p50_us"] = Micros(due.Select(o => o.Latency), 0.5);
-            Values[$"outside_outages.{i}.p99_us"] = Micros(due.Select(o => o.Latency), 0.99);
+            Values[$"outside_outages.{i}.p50_us"] = Micros(due.Select(o => o.Latency), 0.5m);
+            Values[$"outside_outages.{i}.p99_us"] = Micros(due.Select(o => o.Latency), 0.99m);
         }
     }
 
@@ -297,7 +297,7 @@ internal sealed partial class RecomputedSummary
             var down = Due(isRead, gone, back);
             Values[$"while_down.operations.{i}.offered"] = down.Count;
             Values[$"while_down.operations.{i}.ok"] = down.Count(o => o.IsOk && o.End <= back);
-            Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99);
+            Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99m);
             Values[$"faults.0.unavailable_{name}_ns"] = near.Count(w => IsDeaf(w, isRead)) * Window;
 
             Values[$"while_down.operations.{i}.ok_later"] = down.Count(o => o.IsOk && o.End > back);
@@ -319,7 +319,7 @@ internal sealed partial class RecomputedSummary
             windows[w].Any(o => o.IsRead == isRead) && !windows[w].Any(o => o.IsRead == isRead && o.IsOk);
 
         double Median(IEnumerable<long> some) => some.Select(w => windows[w].Where(o => o.IsOk)
-                .GroupBy(o => o.IsRead).Max(kind => Micros(kind.Select(o => o.Latency), 0.99)))
+                .GroupBy(o => o.IsRead).Max(kind => Micros(kind.Select(o => o.Latency), 0.99m)))
             .OfType<double>().Order().ToList() is { Count: > 0 } p99 ? p99[p99.Count / 2]
                 : double.PositiveInfinity;
 
