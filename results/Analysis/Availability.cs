@@ -39,7 +39,8 @@ public static class Availability
             {
                 var recovery = finder.AfterFault(metrics[i]);
                 recoveries.Add(recovery);
-                metrics[i] = WithSymptoms(metrics[i], applied, windows, finder.Baseline, FirstUndo(faults, ordered[i]));
+                var ownUntil = Math.Min(FirstUndo(faults, ordered[i]), NextFault(faults, applied));
+                metrics[i] = WithSymptoms(metrics[i], applied, windows, finder.Baseline, ownUntil);
                 metrics[i] = metrics[i] with { FullRecoveryNs = recovery.TookNs };
             }
         }
@@ -93,9 +94,17 @@ public static class Availability
         .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
         .Min(other => other.HealRequestedNs) ?? long.MaxValue;
 
+    /// <summary>
+    /// Returns the start of the window in which the next fault was requested, since later symptoms may be its work.
+    /// Faults that come within a second of each other share their symptoms.
+    /// </summary>
+    private static long NextFault(IReadOnlyList<FaultRow> faults, long applied) => faults
+        .Where(other => other.AppliedNs is not null && other.RequestedNs > applied + Outage.CalmNanos)
+        .Min(other => (long?)other.RequestedNs / Window * Window) ?? long.MaxValue;
+
     /// <summary>Adds the time at which clients noticed the fault, and the time for which they got no answer.</summary>
     private static FaultMetrics WithSymptoms(
-        FaultMetrics fault, long applied, ServiceWindows windows, Baseline baseline, long firstUndo)
+        FaultMetrics fault, long applied, ServiceWindows windows, Baseline baseline, long ownUntil)
     {
         // Healing takes time to have an effect, so extend the range by one recovery period.
         var until = fault.HealedNs is { } healed
@@ -112,7 +121,7 @@ public static class Availability
             }
 
             var isNoticed = window.Bad > 0 || (baseline.IsKnown && baseline.IsSlow(window));
-            detect ??= isNoticed && i * Window < firstUndo ? Math.Max(0, (i * Window) - applied) : null;
+            detect ??= isNoticed && i * Window < ownUntil ? Math.Max(0, (i * Window) - applied) : null;
             withoutReads += window.Reads.IsLacking ? Window : 0;
             withoutWrites += window.Writes.IsLacking ? Window : 0;
         }

@@ -65,6 +65,7 @@ public static class FailoverAnalysis
     {
         var own = (run.Outages ?? []).Index()
             .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
+            .Where(each => !IsOfLaterFault(each.Item))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
 
         // Where faults overlap, a further outage may be the work of another one.
@@ -75,6 +76,10 @@ public static class FailoverAnalysis
             Outages = [.. own.Select(each => each.Index)],
             WritesDownNs = own.Count > 0 ? WritesDown([.. own.Select(each => each.Item)], failover.TakeoverNs) : wait,
         };
+
+        // The old primary may still be down, but the failover was over when both the outage and the other fault began.
+        bool IsOfLaterFault(Outage outage) => outage.StartNs > failover.TakeoverNs
+            && run.Faults.Any(other => other.AppliedNs > failover.TakeoverNs && outage.FaultIds.Contains(other.Id));
     }
 
     /// <summary>

@@ -518,6 +518,28 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Equal(isBlamed, Incidents.Attribute([outage], [fault])[0].FaultIds.Contains(1));
     }
 
+    [Theory]
+    [InlineData(-1, true, true)]
+    [InlineData(1, true, false)]
+    [InlineData(-1, false, true)]
+    [InlineData(1, false, false)]
+    public void A_failover_shares_the_outage_of_another_fault_only_if_that_came_before_the_takeover(
+        int secondsAfterTakeover, bool hasOwnOutage, bool isShared)
+    {
+        var run = Run("--failovers=1").Run.Summary;
+        var failover = run.Failovers!.Attempts[0];
+        var own = Assert.Single(run.Outages!);
+        var other = run.Faults[0] with { Id = 2, AppliedNs = failover.TakeoverNs + (secondsAfterTakeover * Second) };
+        var start = failover.TakeoverNs!.Value + (2 * Second);
+        var later = new Outage(start, start + (60 * Second), 0, 60 * Second) { FaultIds = [1, 2] };
+
+        var found = FailoverAnalysis.WithOutages(
+            failover, run with { Faults = [run.Faults[0], other], Outages = hasOwnOutage ? [later, own] : [later] });
+
+        Assert.Equal((isShared, hasOwnOutage), (found.Outages.Contains(0), found.Outages.Contains(1)));
+        Assert.Equal(isShared, found.WritesDownNs >= later.WriteNs);
+    }
+
     [Fact]
     public void An_outage_of_reads_belongs_to_its_failover_but_not_to_the_downtime_of_writes()
     {

@@ -305,6 +305,19 @@ public sealed class AvailabilityTests
         Assert.Equal([isOfBoth, true], faults.Select(fault => fault.WriteStallNs == shard.WriteNs));
     }
 
+    [Theory]
+    [InlineData(10_550, true)]
+    [InlineData(13_050, false)]
+    public void The_symptoms_of_a_much_later_fault_do_not_make_an_earlier_one_noticed(long secondMs, bool isShared)
+    {
+        FaultRow[] kills = [Kill(10 * Second, 20 * Second), Kill(secondMs * Ms, 20 * Second) with { Id = 2 }];
+        var windows = Windows(0, 300, (i, _) => i == secondMs / 100 ? "write-failed" : "ok");
+
+        var (faults, _) = Availability.Compute(windows, kills);
+
+        Assert.Equal([isShared, true], faults.Select(fault => fault.DetectNs is not null));
+    }
+
     private static RecoveryMetrics RecoveryIn(List<WindowRow> windows) => Assert.Single(
         Availability.Compute(windows, [Kill(10 * Second, healed: 15 * Second)], caughtUp: _ => 15 * Second).Recoveries);
 
