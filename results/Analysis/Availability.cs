@@ -19,28 +19,30 @@ public static class Availability
     /// <param name="times">The timings of individual operations. If null, they are estimated from the windows.</param>
     /// <param name="caughtUp">Returns the time at which a fault's nodes caught up, if that was observed.</param>
     /// <param name="outages">The outages of the run, as <see cref="Incidents.Attribute"/> returns them.</param>
+    /// <param name="suspects">The faults to which the outages were attributed.</param>
     public static (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Compute(
         IReadOnlyList<WindowRow> rows, IReadOnlyList<FaultRow> faults,
         Func<FaultRow, long?>? awayFrom = null, OperationTimes? times = null, Func<FaultRow, long?>? caughtUp = null,
-        IReadOnlyList<Outage>? outages = null, RunConditions? conditions = null)
+        IReadOnlyList<Outage>? outages = null, RunConditions? conditions = null,
+        IReadOnlyList<AppliedFault>? suspects = null)
     {
+        suspects ??= AppliedFault.AllOf(faults, []);
         conditions ??= new RunConditions();
         times ??= OperationTimes.Of(faults.Count == 0 ? [] : rows);
         var windows = new ServiceWindows(rows, conditions);
         var end = windows.End;
         var outagesOf = Incidents.ByFault(outages ?? []);
-        List<FaultRow> ordered = [.. faults.OrderBy(fault => fault.Id)];
-        var metrics = ordered.ConvertAll(Timed);
+        List<FaultMetrics> metrics = [.. faults.OrderBy(fault => fault.Id).Select(Timed)];
         var finder = new RecoveryFinder(windows, metrics, conditions);
         List<RecoveryMetrics> recoveries = [.. finder.AfterSpikes()];
         for (var i = 0; i < metrics.Count; i++)
         {
-            if (metrics[i].AppliedNs is { } applied)
+            if (suspects.FirstOrDefault(fault => fault.Id == metrics[i].Id) is { } own)
             {
                 var recovery = finder.AfterFault(metrics[i]);
                 recoveries.Add(recovery);
-                var ownUntil = Math.Min(FirstUndo(faults, ordered[i]), NextFault(faults, applied));
-                metrics[i] = WithSymptoms(metrics[i], applied, windows, finder.Baseline, ownUntil);
+                var ownUntil = Math.Min(own.UndoNs ?? long.MaxValue, own.BlamedUntil(suspects));
+                metrics[i] = WithSymptoms(metrics[i], own.StartNs, windows, finder.Baseline, ownUntil);
                 metrics[i] = metrics[i] with { FullRecoveryNs = recovery.TookNs };
             }
         }
@@ -85,22 +87,6 @@ public static class Availability
             }
         }
     }
-
-    /// <summary>
-    /// Returns the first time after this fault at which any fault began to be healed. Later symptoms may be caused by a
-    /// node rejoining. Restarts are ignored, because their immediate healing is part of the fault.
-    /// </summary>
-    private static long FirstUndo(IReadOnlyList<FaultRow> faults, FaultRow fault) => faults
-        .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
-        .Min(other => other.HealRequestedNs) ?? long.MaxValue;
-
-    /// <summary>
-    /// Returns the start of the window in which the next fault was requested, since later symptoms may be its work.
-    /// Faults that come within a second of each other share their symptoms.
-    /// </summary>
-    private static long NextFault(IReadOnlyList<FaultRow> faults, long applied) => faults
-        .Where(other => other.AppliedNs is not null && other.RequestedNs > applied + Outage.CalmNanos)
-        .Min(other => (long?)other.RequestedNs / Window * Window) ?? long.MaxValue;
 
     /// <summary>Adds the time at which clients noticed the fault, and the time for which they got no answer.</summary>
     private static FaultMetrics WithSymptoms(

@@ -8,20 +8,20 @@ public static class FailoverAnalysis
     /// <summary>In a series, writes succeed for this long before each failover, and after the last.</summary>
     public const long PauseNanos = 5_000_000_000;
 
-    /// <summary>Finds the kills that hit a primary, and who took over before that primary resumed its role.</summary>
-    public static IReadOnlyList<Failover> OfKills(IEnumerable<FaultRow> kills, RoleTimeline roles)
+    /// <summary>Finds the faults that hit a primary, and who took over before that primary resumed its role.</summary>
+    public static IReadOnlyList<Failover> OfFaults(IEnumerable<FaultRow> faults, RoleTimeline roles)
     {
         List<Failover> found = [];
-        foreach (var kill in kills.OrderBy(kill => kill.AppliedNs))
+        foreach (var fault in faults.OrderBy(fault => fault.AppliedNs))
         {
-            if (kill.AppliedNs is not { } start || !roles.WasPrimary(kill.Node, start))
+            if (fault.AppliedNs is not { } start || !roles.WasPrimary(fault.Node, start))
             {
                 continue;
             }
 
-            var resumed = kill.HealedNs is { } healed ? roles.ResumedAt(kill.Node, healed) : null;
-            var failover = new Failover(kill.Id, kill.Node, start, FailoverOutcome.NobodyTookOver);
-            if (roles.SuccessorOf(kill.Node, start, resumed ?? long.MaxValue) is { } next)
+            var resumed = fault.HealedNs is { } healed ? roles.ResumedAt(fault.Node, healed) : null;
+            var failover = new Failover(fault.Id, fault.Node, start, FailoverOutcome.NobodyTookOver);
+            if (roles.SuccessorOf(fault.Node, start, resumed ?? long.MaxValue) is { } next)
             {
                 failover = failover with
                 {
@@ -65,21 +65,13 @@ public static class FailoverAnalysis
     {
         var own = (run.Outages ?? []).Index()
             .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
-            .Where(each => !IsOfLaterFault(each.Item))
             .OrderByDescending(each => each.Item.WriteNs).ToList();
-
-        // Where faults overlap, a further outage may be the work of another one.
-        own = [.. own.Where((each, rank) => rank == 0 || each.Item.FaultIds.All(id => id == failover.FaultId))];
         var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
         return failover with
         {
             Outages = [.. own.Select(each => each.Index)],
             WritesDownNs = own.Count > 0 ? WritesDown([.. own.Select(each => each.Item)], failover.TakeoverNs) : wait,
         };
-
-        // The old primary may still be down, but the failover was over when both the outage and the other fault began.
-        bool IsOfLaterFault(Outage outage) => outage.StartNs > failover.TakeoverNs
-            && run.Faults.Any(other => other.AppliedNs > failover.TakeoverNs && outage.FaultIds.Contains(other.Id));
     }
 
     /// <summary>

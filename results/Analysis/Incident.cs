@@ -1,35 +1,5 @@
 namespace Testbed.Results;
 
-/// <summary>A fault that took effect.</summary>
-/// <param name="HealedNs">Null if the fault was never healed.</param>
-/// <param name="RejoinedNs">The time at which the cluster was complete again, if the run waited for that.</param>
-public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? RejoinedNs)
-{
-    public string Kind { get; init; } = "";
-
-    /// <summary>A fault may act from this time on, although it is confirmed only at its start.</summary>
-    public long RequestedNs { get; init; } = StartNs;
-
-    public long? HealRequestedNs { get; init; }
-
-    /// <summary>The fault's time, until the cluster was complete again.</summary>
-    public Period Time => new(StartNs, Math.Max(HealedNs ?? long.MaxValue / 2, RejoinedNs ?? 0));
-
-    /// <summary>Returns true if an outage began more than a second before the fault was requested.</summary>
-    public bool CameDuring(Period outage) => outage.From + Outage.CalmNanos < RequestedNs;
-
-    public static List<AppliedFault> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
-    [
-        .. from row in rows
-           where row.AppliedNs is not null
-           let rejoined = failovers.FirstOrDefault(each => each.FaultId == row.Id)?.RejoinedNs
-           select new AppliedFault(row.Id, row.AppliedNs!.Value, row.HealedNs, rejoined)
-           {
-               Kind = row.Kind, RequestedNs = row.RequestedNs, HealRequestedNs = row.HealRequestedNs,
-           },
-    ];
-}
-
 /// <summary>
 /// The outages, the successor and the losses that followed from a fault, or from faults that overlap.
 /// <see cref="Incidents"/> builds them.

@@ -100,8 +100,9 @@ public static class Incidents
         .ToLookup(pair => pair.FaultId, pair => pair.Outage);
 
     /// <summary>
-    /// Returns the faults that were active during an outage. If there is none, it returns the fault that was healed
-    /// last, provided that this was shortly before or that its node had not rejoined yet.
+    /// Returns the faults after which an outage began, and those that came while it lasted. If no fault has the blame
+    /// at its start, it goes to the last healing, provided that this was shortly before or that its node had not
+    /// rejoined yet.
     /// </summary>
     private static int[] CausesOf(Period outage, IReadOnlyList<AppliedFault> faults)
     {
@@ -110,9 +111,15 @@ public static class Incidents
             .Where(fault => !fault.CameDuring(outage) || outage.Until - fault.StartNs >= ServiceLog.WindowNanos)
             .Where(fault => !(fault.HealedNs + Incident.AfterHealNanos < outage.From) || outage.From < fault.RejoinedNs)
             .ToList();
-        var active = near.FindAll(fault => !(fault.HealedNs < outage.From));
-        var causes = active.Count > 0 ? active : near.OrderBy(fault => fault.HealedNs).TakeLast(1);
-        return [.. causes.Select(fault => fault.Id)];
+        var causes = near.FindAll(fault => !(fault.HealedNs < outage.From) && outage.From < fault.BlamedUntil(near));
+        if (causes.TrueForAll(fault => fault.CameDuring(outage)))
+        {
+            var healed = near.FindAll(fault => fault.HealRequestedNs - ServiceLog.WindowNanos <= outage.From);
+            var last = healed.Max(fault => fault.HealRequestedNs);
+            causes.AddRange(healed.Where(fault => fault.HealRequestedNs >= last - Outage.CalmNanos));
+        }
+
+        return [.. causes.Select(fault => fault.Id).Order()];
     }
 
     private sealed record Part(Period Time, object Item);

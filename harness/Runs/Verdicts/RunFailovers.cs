@@ -75,7 +75,7 @@ internal static class RunFailovers
         var kills = (found.FaultRows ?? []).Where(row => ids.Contains(row.Id)).ToDictionary(row => row.Id);
         return
         [
-            .. FailoverAnalysis.OfKills(kills.Values, found.Roles).Select(each => FailoverAnalysis.WithUnasked(
+            .. FailoverAnalysis.OfFaults(kills.Values, found.Roles).Select(each => FailoverAnalysis.WithUnasked(
                 each, found.Roles, kills[each.FaultId].HealRequestedNs ?? long.MaxValue, rules.HidesMembers)),
         ];
     }

@@ -503,41 +503,17 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
-    [InlineData(5_000, 9_900, 10_000, false)]
-    [InlineData(5_000, 10_020, 10_000, false)]
-    [InlineData(5_000, 10_200, 10_000, true)]
-    [InlineData(9_500, 10_020, 10_000, true)]
-    [InlineData(5_000, 10_020, 5_000, true)]
-    public void A_fault_is_blamed_for_an_earlier_outage_only_if_it_may_have_prolonged_it(
-        long fromMs, long untilMs, long requestedMs, bool isBlamed)
+    [InlineData("pause:primary@8s for 3s")]
+    [InlineData("kill:primary@8s for 3s")]
+    [InlineData("kill:primary@5500ms for 3s")]
+    public void A_failover_is_not_charged_with_the_outage_of_a_fault_that_follows_it(string later)
     {
-        const long Ms = Second / 1000;
-        var fault = new AppliedFault(1, 10 * Second, null, null) { RequestedNs = requestedMs * Ms };
-        var outage = new Outage(fromMs * Ms, untilMs * Ms, 0, (untilMs - fromMs) * Ms);
+        var run = Run("--duration=20s", "--allow-outage=true", "--fault=kill:primary@3s for 11s;" + later);
 
-        Assert.Equal(isBlamed, Incidents.Attribute([outage], [fault])[0].FaultIds.Contains(1));
-    }
-
-    [Theory]
-    [InlineData(-1, true, true)]
-    [InlineData(1, true, false)]
-    [InlineData(-1, false, true)]
-    [InlineData(1, false, false)]
-    public void A_failover_shares_the_outage_of_another_fault_only_if_that_came_before_the_takeover(
-        int secondsAfterTakeover, bool hasOwnOutage, bool isShared)
-    {
-        var run = Run("--failovers=1").Run.Summary;
-        var failover = run.Failovers!.Attempts[0];
-        var own = Assert.Single(run.Outages!);
-        var other = run.Faults[0] with { Id = 2, AppliedNs = failover.TakeoverNs + (secondsAfterTakeover * Second) };
-        var start = failover.TakeoverNs!.Value + (2 * Second);
-        var later = new Outage(start, start + (60 * Second), 0, 60 * Second) { FaultIds = [1, 2] };
-
-        var found = FailoverAnalysis.WithOutages(
-            failover, run with { Faults = [run.Faults[0], other], Outages = hasOwnOutage ? [later, own] : [later] });
-
-        Assert.Equal((isShared, hasOwnOutage), (found.Outages.Contains(0), found.Outages.Contains(1)));
-        Assert.Equal(isShared, found.WritesDownNs >= later.WriteNs);
+        var failover = run.Summary.Failovers!.Attempts[0];
+        Assert.Equal([[1], [2]], run.Summary.Outages!.Select(outage => outage.FaultIds));
+        Assert.Equal([0], failover.Outages);
+        Assert.InRange(failover.WritesDownNs!.Value / 1e9, 1.9, 2.1);
     }
 
     [Fact]
@@ -728,7 +704,7 @@ public sealed class FailoverRunTests : IDisposable
         string[] defaults = ["--nodes=3", "--rate=50", "--warmup=1s"];
         foreach (var parts in defaults.Concat(options).Select(each => each.Split('=', 2)))
         {
-            spec = spec.WithOption(parts[0], parts[1]);
+            spec = spec.WithOption(parts[0], parts[0] == "--fault" ? parts[1].Split(';') : [parts[1]]);
         }
 
         var context = new RunContext(_results.FullPath, _results.FullPath, Seed: 7)

@@ -59,7 +59,7 @@ public sealed class RoleTimelineTests
         var roles = Timeline(sketch);
 
         var failover = FailoverAnalysis.WithLateSuccessor(
-            Assert.Single(FailoverAnalysis.OfKills([kill], roles)), roles, faults);
+            Assert.Single(FailoverAnalysis.OfFaults([kill], roles)), roles, faults);
 
         Assert.Equal((successor, late), (failover.Successor, failover.LateSuccessor));
     }
