@@ -33,6 +33,12 @@ public sealed record PlannedFault
     /// </summary>
     public long FailoverWaitNanos { get; init; }
 
+    /// <summary>
+    /// The longest time for which later faults wait until a deleted Pod's replacement is Ready. The planner derives it
+    /// from the Pods, so it is not stored with a schedule.
+    /// </summary>
+    public long ReadyWaitNanos { get; init; }
+
     /// <summary>The argument values, in the order of <c>Kind.Arguments</c>.</summary>
     public IReadOnlyList<double> Amounts { get; init; } = [];
 

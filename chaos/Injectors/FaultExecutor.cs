@@ -394,12 +394,16 @@ public sealed partial class FaultExecutor(
         while (guard is not null && !guard.TryAdmit(fault, [.. nodes]))
         {
             // A node that could not be healed is not restarted during this phase, so waiting is pointless.
-            var gone = Records.FirstOrDefault(record => record.State == FaultState.NotHealed)?.Node;
-            if (nowNanos() >= limit || gone is not null)
+            var gone = Records.FirstOrDefault(record => record is { State: FaultState.NotHealed, Node: not null });
+            var risk = $"so the cluster cannot tolerate also losing n{string.Join(" and n", nodes)}";
+            if (gone is not null)
             {
-                throw new NodeControlException(
-                    (gone is null ? "previously restarted nodes have not caught up within 30 s" : $"n{gone} did not recover")
-                    + $", so the cluster cannot tolerate also losing n{string.Join(" and n", nodes)}");
+                throw new NodeControlException($"n{gone.Node} did not recover, {risk}; {gone.HealEvidence}");
+            }
+
+            if (nowNanos() >= limit)
+            {
+                throw new NodeControlException($"previously restarted nodes have not caught up within 30 s, {risk}");
             }
 
             await Task.Delay(Poll, _time, cancel);

@@ -43,7 +43,7 @@ public sealed class ScheduleWaiter(
     }
 
     /// <summary>The most time that the waits can add to the schedule.</summary>
-    public long MaxNanos => _faults.Sum(fault => limitNanos + SuccessorLimitOf(fault)) + limitNanos;
+    public long MaxNanos => _faults.Sum(fault => RecoveryLimitOf(fault) + SuccessorLimitOf(fault)) + limitNanos;
 
     /// <summary>Returns for how long the healing of a fault waits for a successor.</summary>
     internal long SuccessorLimitOf(PlannedFault fault) =>
@@ -55,9 +55,10 @@ public sealed class ScheduleWaiter(
     {
         // An earlier fault has already waited for those that the plan heals before it.
         var previous = _faults.Select(each => each.AtNanos).Where(at => at < atNanos).DefaultIfEmpty().Max();
-        var healed = _faults.FindAll(
-            each => each.Kind.TakesAway && each.HealAtNanos > previous && each.HealAtNanos <= atNanos);
-        return HoldAsync(() => healed.TrueForAll(each => HasRecovered(each.Id)), nowNanos() + limitNanos, cancel);
+        var healed = _faults.FindAll(each => each.Kind.TakesAway && RecoveryLimitOf(each) > 0
+            && each.HealAtNanos > previous && each.HealAtNanos <= atNanos);
+        var deadline = nowNanos() + healed.Select(RecoveryLimitOf).DefaultIfEmpty().Max();
+        return HoldAsync(() => healed.TrueForAll(each => HasRecovered(each.Id)), deadline, cancel);
     }
 
     internal async Task AwaitSuccessorAsync(PlannedFault fault, CancellationToken cancel)
@@ -69,6 +70,8 @@ public sealed class ScheduleWaiter(
         var before = Successes();
         await HoldAsync(() => Successes() > before, deadline, cancel);
     }
+
+    private long RecoveryLimitOf(PlannedFault fault) => Math.Max(fault.ReadyWaitNanos, limitNanos);
 
     private async Task HoldAsync(Func<bool> isOver, long deadline, CancellationToken cancel)
     {

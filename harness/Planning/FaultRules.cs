@@ -56,7 +56,8 @@ internal static class FaultRules
     {
         if (run.Faults.Failovers == 0)
         {
-            return FaultPlanCompiler.Compile(run.Faults.Request, LimitsOf(run, store), run.Seed);
+            var schedule = FaultPlanCompiler.Compile(run.Faults.Request, LimitsOf(run, store), run.Seed);
+            return SlowFailover.WithReadyWaits(schedule, run.Faults, store);
         }
 
         // A user may not know that a project has no replica, and its restarts are worth measuring too.

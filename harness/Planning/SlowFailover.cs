@@ -5,7 +5,7 @@ using Testbed.Harness.Options.Parts;
 
 namespace Testbed.Harness.Planning;
 
-/// <summary>Chooses <c>--failover-wait</c> for a store whose failover may outlast a kill of default length.</summary>
+/// <summary>Chooses how long to wait for a failover that may outlast a kill, or for a Pod's replacement.</summary>
 internal static class SlowFailover
 {
     /// <summary>
@@ -45,9 +45,25 @@ internal static class SlowFailover
                 : new Adjustment($"WARNING: --failover-wait may expire before {period} does");
         }
 
-        var wait = Math.Min(FailoverPlan.DefaultWaitNanos(store) + grace, FaultPlan.MaxFailoverWaitNanos);
+        var wait = WaitWithGrace(store, pods.GracePeriod);
         var part = grace < whole ? $"{DurationText.Format(grace)} of " : "";
         return Adjustment.Of(Flags.FailoverWait, Math.Max(wait, faults.FailoverWaitNanos), $"each wait allows for {part}{period}");
+    }
+
+    /// <summary>Lets the schedule wait after each deletion, unless <c>--failover-wait</c> is 0.</summary>
+    public static FaultPlan WithReadyWaits(FaultPlan plan, FaultSettings faults, StoreFacts store)
+    {
+        if (store.Containers?.Pods is not { } pods)
+        {
+            return plan;
+        }
+
+        var wait = faults.GivenWaitNanos ?? WaitWithGrace(store, pods.GracePeriod);
+        return plan with { Faults = [.. plan.Faults.Select(WithWait)] };
+
+        PlannedFault WithWait(PlannedFault fault) =>
+            fault.Kind == FaultKinds.Delete && fault.Phase == FaultPhase.Measured
+                ? fault with { ReadyWaitNanos = wait } : fault;
     }
 
     /// <summary>Returns a note if the user's <c>--failover-wait</c> cannot wait for a successor, or null.</summary>
@@ -65,6 +81,12 @@ internal static class SlowFailover
 
         var lack = store.System.Facts.HasLeader ? "no node that could take over" : "no known primary";
         return store.MayFailOver ? null : $"--failover-wait waits only for recoveries, because {store.Name} has {lack}";
+    }
+
+    private static long WaitWithGrace(StoreFacts store, TimeSpan gracePeriod)
+    {
+        var grace = Math.Min((long)gracePeriod.TotalNanoseconds, LongestShutdownNanos);
+        return Math.Min(FailoverPlan.DefaultWaitNanos(store) + grace, FaultPlan.MaxFailoverWaitNanos);
     }
 
     private static bool MayKillLeaderForDefaultTime(FaultRequest faults, StoreFacts store) =>

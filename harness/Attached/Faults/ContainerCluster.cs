@@ -1,3 +1,4 @@
+using System.Collections.Concurrent;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
@@ -20,6 +21,9 @@ internal sealed class ContainerCluster(
     : ICluster
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
+
+    /// <summary>The time of each fault's first healing, so that a retry does not wait for its Pod again.</summary>
+    private readonly ConcurrentDictionary<int, long> _firstHealings = new();
 
     // Each node has its own probe, because the nodes may have different logins.
     private readonly AttachedCluster[] _probes =
@@ -70,29 +74,37 @@ internal sealed class ContainerCluster(
     {
         var time = options.Time;
         var begun = time.GetTimestamp();
+        var first = _firstHealings.GetOrAdd(fault.Id, begun);
         var undone = await nodes.HealAsync(fault, node, cancel);
         if (!fault.Kind.EndsNode || undone.Refutation is not null)
         {
             return undone;
         }
 
+        var readyWait = TimeSpan.FromMicroseconds(fault.ReadyWaitNanos / 1000);
         var timeout = options.System.Launcher.StartTimeout;
+        var problem = "";
         await foreach (var waited in time.PollAsync(Poll, TimeSpan.MaxValue, cancel))
         {
-            if (await StatusAsync(node, cancel) is { IsCaughtUp: true })
+            var isServing = await StatusAsync(node, cancel) is { IsCaughtUp: true };
+            var awaitsPods = readyWait > TimeSpan.Zero && !interruption.IsCancellationRequested;
+            var unready = isServing && awaitsPods ? UnreadyNode : null;
+            if (isServing && unready is null)
             {
                 return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
             }
 
-            if (waited >= timeout && (waited >= patience || interruption.IsCancellationRequested))
+            var isOverdue = waited >= patience && time.GetElapsedTime(first) >= readyWait;
+            if (waited >= timeout && (isOverdue || interruption.IsCancellationRequested))
             {
-                timeout = waited;
+                problem = unready is { } pod
+                    ? Invariant($"the Pod {found.Nodes[pod].ShortName} was not Ready within {time.GetElapsedTime(first).TotalSeconds:F0} s; see: {nodes.LogCommand(pod)}")
+                    : Invariant($"{found.Nodes[node].Name} was started, but not ready within {waited.TotalSeconds:F0} s; see: {nodes.LogCommand(node)}");
                 break;
             }
         }
 
-        throw new NodeControlException(Invariant(
-            $"{found.Nodes[node].Name} was started, but not ready within {timeout.TotalSeconds:F0} s; see: {nodes.LogCommand(node)}"));
+        throw new NodeControlException(problem);
     }
 
     public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();

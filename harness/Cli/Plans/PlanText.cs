@@ -72,6 +72,13 @@ internal static class PlanText
                 continue;
             }
 
+            if (fault.ReadyWaitNanos > 0)
+            {
+                yield return ("faults", $"{fault.Kind} {fault.Target.Word} at {Seconds(fault.AtNanos)}, then wait up to "
+                    + $"{DurationText.Format(fault.ReadyWaitNanos)} until its replacement is Ready (--failover-wait)");
+                continue;
+            }
+
             yield return ("faults", $"{fault.Kind} {fault.Target.Word} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
                     : fault.Phase == FaultPhase.Measured ? "at " + Seconds(run.Load.DurationNanos) : "at the end of that phase")

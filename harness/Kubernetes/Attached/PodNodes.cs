@@ -77,7 +77,7 @@ internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<Use
 
     public Task<FaultEvidence> InjectAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
-        _readiness.HasBegun = true;
+        _readiness.Begin([.. nodes.Select(node => node.Current)], DateTime.UtcNow);
         return faults.InjectAsync(fault, node);
     }
 

@@ -9,24 +9,28 @@ namespace Testbed.Harness.Kubernetes.Attached;
 /// </summary>
 internal sealed class PodReadiness
 {
-    private int _excused;
+    /// <summary>The number of Pods that are unready by design. Null until the first fault.</summary>
+    private int? _excused;
 
-    /// <summary>False until the first fault. Before that, a Pod that is unready for long is so by design.</summary>
-    public bool HasBegun { get; set; }
+    /// <summary>Notes the state before the first fault, when a Pod that is unready for long is so by design.</summary>
+    public void Begin(IReadOnlyList<V1Pod?> pods, DateTime now) => _excused ??= CountLasting(Unready(pods, now));
 
     /// <summary>Returns the index of a Pod that should still become Ready, or null.</summary>
     /// <param name="pods">The current Pod of each node. Null stands for one that has no replacement yet.</param>
     public int? Awaited(IReadOnlyList<V1Pod?> pods, DateTime now)
     {
-        var unready = pods.Index().Where(each => !IsReady(each.Item))
-            .Select(each => (each.Index, Age: now - (UnreadySince(each.Item) ?? now))).ToList();
-        if (!HasBegun)
-        {
-            _excused = unready.Count(each => each.Age >= StartWait.Limit);
-        }
-
-        return unready.Count > _excused ? unready.MinBy(each => each.Age).Index : null;
+        var unready = Unready(pods, now);
+        return unready.Count > (_excused ?? CountLasting(unready)) ? unready.MinBy(each => each.Age).Index : null;
     }
+
+    private static List<(int Index, TimeSpan Age)> Unready(IReadOnlyList<V1Pod?> pods, DateTime now) =>
+    [
+        .. pods.Index().Where(each => !IsReady(each.Item))
+            .Select(each => (each.Index, now - (UnreadySince(each.Item) ?? now))),
+    ];
+
+    private static int CountLasting(List<(int Index, TimeSpan Age)> unready) =>
+        unready.Count(each => each.Age >= StartWait.Limit);
 
     private static DateTime? UnreadySince(V1Pod? pod) =>
         pod?.Status?.Conditions?.FirstOrDefault(each => each.Type == "Ready")?.LastTransitionTime

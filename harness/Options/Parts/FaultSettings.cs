@@ -59,5 +59,5 @@ internal sealed class FaultSettings(RunSpec spec)
 
     /// <summary>Returns true if the whole schedule or one of its faults may wait, and so prolong the run.</summary>
     public bool MayWait(FaultPlan schedule) =>
-        FailoverWaitNanos > 0 || schedule.Faults.Any(fault => fault.FailoverWaitNanos > 0);
+        FailoverWaitNanos > 0 || schedule.Faults.Any(fault => fault.FailoverWaitNanos > 0 || fault.ReadyWaitNanos > 0);
 }

@@ -45,6 +45,13 @@ internal sealed partial class TopologyTrial
         Follow(topology.Command, []);
     }
 
+    /// <summary>Types only the given command, and judges nothing.</summary>
+    public TopologyTrial(Topology topology, string command)
+    {
+        Topology = topology;
+        Attempts.Add(Type(command, onlyPlans: false));
+    }
+
     public Topology Topology { get; }
 
     public List<Attempt> Attempts { get; } = [];

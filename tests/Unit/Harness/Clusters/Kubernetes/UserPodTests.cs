@@ -149,7 +149,7 @@ public sealed class UserPodTests
 
         var first = readiness.Awaited([.. before.Select(Of)], now);
         Assert.Equal(before.Contains('n', StringComparison.Ordinal), first is not null);
-        readiness.HasBegun = true;
+        readiness.Begin([.. before.Select(Of)], now);
         Assert.Equal(awaited, readiness.Awaited([.. after.Select(Of)], now));
 
         V1Pod? Of(char state) => state == '-' ? null : new()
