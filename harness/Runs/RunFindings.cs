@@ -168,6 +168,16 @@ internal sealed record RunFindings
     /// <summary>The attempts of <c>--failovers</c>, still without their outages and losses.</summary>
     public IReadOnlyList<Failover> Failovers { get; init; } = [];
 
+    /// <summary>The faults that took effect, with the takeover of each that took a primary away.</summary>
+    public List<AppliedFault> AppliedFaults
+    {
+        get
+        {
+            var removals = (FaultRows ?? []).Where(row => FaultKinds.Find(row.Kind) is { TakesAway: true });
+            return AppliedFault.AllOf(FaultRows ?? [], [.. Failovers, .. FailoverAnalysis.OfFaults(removals, Roles)]);
+        }
+    }
+
     /// <inheritdoc cref="Summary.App"/>
     public AppMetrics? App { get; init; }
 

@@ -32,17 +32,18 @@ public static class Availability
         var windows = new ServiceWindows(rows, conditions);
         var end = windows.End;
         var outagesOf = Incidents.ByFault(outages ?? []);
-        List<FaultMetrics> metrics = [.. faults.OrderBy(fault => fault.Id).Select(Timed)];
+        List<FaultRow> ordered = [.. faults.OrderBy(fault => fault.Id)];
+        var metrics = ordered.ConvertAll(Timed);
         var finder = new RecoveryFinder(windows, metrics, conditions);
         List<RecoveryMetrics> recoveries = [.. finder.AfterSpikes()];
         for (var i = 0; i < metrics.Count; i++)
         {
-            if (suspects.FirstOrDefault(fault => fault.Id == metrics[i].Id) is { } own)
+            if (metrics[i].AppliedNs is { } applied)
             {
                 var recovery = finder.AfterFault(metrics[i]);
                 recoveries.Add(recovery);
-                var ownUntil = Math.Min(own.UndoNs ?? long.MaxValue, own.BlamedUntil(suspects));
-                metrics[i] = WithSymptoms(metrics[i], own.StartNs, windows, finder.Baseline, ownUntil);
+                var ownUntil = FirstUndo(faults, ordered[i]);
+                metrics[i] = WithSymptoms(metrics[i], applied, windows, finder.Baseline, ownUntil, suspects);
                 metrics[i] = metrics[i] with { FullRecoveryNs = recovery.TookNs };
             }
         }
@@ -88,9 +89,18 @@ public static class Availability
         }
     }
 
+    /// <summary>
+    /// Returns the first time after this fault at which any fault began to be healed. Later symptoms may be caused by a
+    /// node rejoining. Restarts are ignored, because their immediate healing is part of the fault.
+    /// </summary>
+    private static long FirstUndo(IReadOnlyList<FaultRow> faults, FaultRow fault) => faults
+        .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
+        .Min(other => other.HealRequestedNs) ?? long.MaxValue;
+
     /// <summary>Adds the time at which clients noticed the fault, and the time for which they got no answer.</summary>
     private static FaultMetrics WithSymptoms(
-        FaultMetrics fault, long applied, ServiceWindows windows, Baseline baseline, long ownUntil)
+        FaultMetrics fault, long applied, ServiceWindows windows, Baseline baseline, long ownUntil,
+        IReadOnlyList<AppliedFault> suspects)
     {
         // Healing takes time to have an effect, so extend the range by one recovery period.
         var until = fault.HealedNs is { } healed
@@ -98,7 +108,7 @@ public static class Availability
             : windows.End;
         long withoutReads = 0;
         long withoutWrites = 0;
-        long? detect = null;
+        long? noticed = null;
         for (var i = applied / Window; i < until; i++)
         {
             if (windows.At(i) is not { } window)
@@ -107,11 +117,13 @@ public static class Availability
             }
 
             var isNoticed = window.Bad > 0 || (baseline.IsKnown && baseline.IsSlow(window));
-            detect ??= isNoticed && i * Window < ownUntil ? Math.Max(0, (i * Window) - applied) : null;
+            noticed ??= isNoticed && i * Window < ownUntil ? Math.Max(applied, i * Window) : null;
             withoutReads += window.Reads.IsLacking ? Window : 0;
             withoutWrites += window.Writes.IsLacking ? Window : 0;
         }
 
+        var isOwn = noticed is { } at && Incidents.SuspectsAt(at, suspects).Exists(each => each.Id == fault.Id);
+        var detect = isOwn ? noticed - applied : null;
         return fault with { DetectNs = detect, UnavailableReadNs = withoutReads, UnavailableWriteNs = withoutWrites };
     }
 }

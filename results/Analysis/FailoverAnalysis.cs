@@ -60,11 +60,15 @@ public static class FailoverAnalysis
         return failover with { LateSuccessor = late?.Node, LateTakeoverNs = late?.FirstNs };
     }
 
-    /// <summary>Gives a failover the outages that its fault caused.</summary>
+    /// <summary>
+    /// Gives a failover the outages that its fault may have caused until the takeover, and those after it that have no
+    /// other suspect.
+    /// </summary>
     public static Failover WithOutages(Failover failover, Summary run)
     {
         var own = (run.Outages ?? []).Index()
             .Where(each => each.Item.WriteNs > 0 && each.Item.FaultIds.Contains(failover.FaultId))
+            .Where(each => !(each.Item.StartNs > failover.TakeoverNs) || each.Item.FaultIds.Count == 1)
             .OrderByDescending(each => each.Item.WriteNs).ToList();
         var wait = run.Faults.FirstOrDefault(fault => fault.Id == failover.FaultId)?.WriteStallNs;
         return failover with

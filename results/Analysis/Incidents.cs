@@ -44,12 +44,12 @@ public static class Incidents
     }
 
     /// <summary>
-    /// Groups faults and outages. A fault begins a new incident unless something is still down, and an outage does so
-    /// if all has been calm for a while.
+    /// Groups faults and outages. An outage joins its causes, or without any, whatever happened shortly before. A fault
+    /// begins a new incident unless it comes during an outage, or while another fault is fresh.
     /// </summary>
     /// <param name="leadNanos">An outage may begin this long before its fault, with a request in flight.</param>
     public static List<Incident> Group(
-        IEnumerable<AppliedFault> faults, IEnumerable<Outage> outages, IEnumerable<AppOutage> ofApp, long leadNanos)
+        IReadOnlyList<AppliedFault> faults, IEnumerable<Outage> outages, IEnumerable<AppOutage> ofApp, long leadNanos)
     {
         IEnumerable<Part> parts =
         [
@@ -60,22 +60,18 @@ public static class Incidents
         List<List<Part>> groups = [];
         foreach (var next in parts.OrderBy(part => part.Time.From + (part.Item is AppliedFault ? 0 : leadNanos)))
         {
-            var margin = next.Item is AppliedFault ? 0 : Incident.AfterHealNanos;
-            if (groups is [.., var last] && last.Exists(part => part.Time.Until + margin >= next.Time.From))
-            {
-                last.Add(next);
-            }
-            else
-            {
-                groups.Add([next]);
-            }
+            var causes = next.Item is AppliedFault ? [] : CausesOf(next.Time, faults);
+            var related = groups.FindAll(group => group.Exists(earlier => Joins(next, causes, earlier)));
+            groups.RemoveAll(related.Contains);
+            groups.Add([.. related.OrderBy(group => group[0].Time.From).SelectMany(group => group), next]);
         }
 
-        return groups.ConvertAll(group =>
+        var incidents = groups.Select(group =>
             new Incident(group[0].Time.From, ItemsOf<AppliedFault>(group), ItemsOf<Outage>(group))
             {
                 AppOutages = ItemsOf<AppOutage>(group),
             });
+        return [.. incidents.OrderBy(incident => incident.StartNs)];
 
         static List<T> ItemsOf<T>(List<Part> group) => [.. group.Select(part => part.Item).OfType<T>()];
     }
@@ -100,26 +96,48 @@ public static class Incidents
         .ToLookup(pair => pair.FaultId, pair => pair.Outage);
 
     /// <summary>
-    /// Returns the faults after which an outage began, and those that came while it lasted. If no fault has the blame
-    /// at its start, it goes to the last healing, provided that this was shortly before or that its node had not
-    /// rejoined yet.
+    /// Returns the faults that may have caused a symptom which begins at this time. A fresh fault explains it alone.
+    /// Otherwise any active fault may have a delayed effect, and so may the return of the node that was healed last.
     /// </summary>
-    private static int[] CausesOf(Period outage, IReadOnlyList<AppliedFault> faults)
+    internal static List<AppliedFault> SuspectsAt(long nanos, IReadOnlyList<AppliedFault> faults)
     {
-        // A fault that came during an outage can only have prolonged it, and the rest must be an outage by itself.
-        var near = faults.Where(fault => fault.StartNs < outage.Until)
-            .Where(fault => !fault.CameDuring(outage) || outage.Until - fault.StartNs >= ServiceLog.WindowNanos)
-            .Where(fault => !(fault.HealedNs + Incident.AfterHealNanos < outage.From) || outage.From < fault.RejoinedNs)
-            .ToList();
-        var causes = near.FindAll(fault => !(fault.HealedNs < outage.From) && outage.From < fault.BlamedUntil(near));
-        if (causes.TrueForAll(fault => fault.CameDuring(outage)))
+        var active = faults.Where(fault => fault.IsActiveAt(nanos)).ToList();
+        var fresh = active.FindAll(fault => fault.IsFreshAt(nanos));
+        if (fresh.Count > 0)
         {
-            var healed = near.FindAll(fault => fault.HealRequestedNs - ServiceLog.WindowNanos <= outage.From);
-            var last = healed.Max(fault => fault.HealRequestedNs);
-            causes.AddRange(healed.Where(fault => fault.HealRequestedNs >= last - Outage.CalmNanos));
+            return fresh;
         }
 
-        return [.. causes.Select(fault => fault.Id).Order()];
+        var returning = faults.Where(fault => fault.HealedNs < nanos)
+            .Where(fault => nanos <= fault.HealedNs + Incident.AfterHealNanos || nanos < fault.RejoinedNs);
+        return [.. active, .. returning.OrderBy(fault => fault.HealedNs).TakeLast(1)];
+    }
+
+    /// <summary>Returns the suspects at an outage's start, and the faults that came while it lasted.</summary>
+    private static int[] CausesOf(Period outage, IReadOnlyList<AppliedFault> faults)
+    {
+        var begun = faults.Where(fault => fault.StartNs < outage.Until).ToList();
+
+        // A fault that came during an outage can only have prolonged it, and the rest must be an outage by itself.
+        var later = begun.Where(fault => fault.StartNs > outage.From)
+            .Where(fault => !fault.CameDuring(outage) || outage.Until - fault.StartNs >= ServiceLog.WindowNanos);
+        return [.. SuspectsAt(outage.From, begun).Union(later).Select(fault => fault.Id).Order()];
+    }
+
+    /// <param name="causes">The causes of the next part, if that is an outage.</param>
+    private static bool Joins(Part next, int[] causes, Part earlier)
+    {
+        if (next.Item is not AppliedFault && causes.Length == 0)
+        {
+            return earlier.Time.Until + Incident.AfterHealNanos >= next.Time.From;
+        }
+
+        if (earlier.Item is AppliedFault fault)
+        {
+            return causes.Contains(fault.Id) || fault.IsFreshAt(next.Time.From);
+        }
+
+        return earlier.Time.Until >= next.Time.From;
     }
 
     private sealed record Part(Period Time, object Item);

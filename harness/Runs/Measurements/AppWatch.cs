@@ -167,8 +167,7 @@ internal sealed class AppWatch : IAsyncDisposable
             return found;
         }
 
-        var rows = (found.FaultRows ?? []).Where(row => row.AppliedNs < end);
-        var faults = AppliedFault.AllOf(rows, found.Failovers);
+        var faults = found.AppliedFaults.FindAll(fault => fault.StartNs < end);
         var request = _plan.Script.Describe(_plan.Script.Probe);
         var all = _prober.Calls();
         var neverStored = _readBack?.NeverStored(_prober.SpotChecks()) ?? [];

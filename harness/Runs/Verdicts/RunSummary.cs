@@ -38,15 +38,13 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
         var check = found.Check ?? throw new InvalidOperationException("the history was not checked");
         var rows = found.FaultRows ?? [];
-        var applied = AppliedFault.AllOf(rows, [.. found.Failovers, .. FailoverAnalysis.OfFaults(rows, found.Roles)]);
-        var outages = Incidents.Attribute(metrics.Outages, applied);
+        var outages = Incidents.Attribute(metrics.Outages, found.AppliedFaults);
 
         // With concurrent runs, the CPU time of the harness and of other programs cannot be attributed to one run.
         var cpus = IsSideBySide ? null : found.Cpus;
         var conditions = metrics.Conditions(found.MeasuredFromNanos, cpus?.Disturbance);
         var splits = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk);
-        var (faults, recoveries) =
-            FaultsAndRecoveries(directory, disk, found, conditions, splits ?? [], outages, applied);
+        var (faults, recoveries) = FaultsAndRecoveries(directory, disk, found, conditions, splits ?? [], outages);
         List<SpikeMetrics> spikes = [.. recoveries.Where(each => each.FaultId is null).Select(each => each.ToSpike())];
         var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
@@ -200,7 +198,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
 
     private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) FaultsAndRecoveries(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions,
-        IReadOnlyList<SplitBrain> splits, IReadOnlyList<Outage> outages, IReadOnlyList<AppliedFault> applied)
+        IReadOnlyList<SplitBrain> splits, IReadOnlyList<Outage> outages)
     {
         if (found.FaultRows is not { } rows)
         {
@@ -211,7 +209,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         var (faults, recoveries) = Availability.Compute(
             disk.Try(directory.ReadWindows) ?? [], rows,
             row => FaultKinds.AwayFrom(row.Kind, row.AppliedNs, row.ObservedNs), found.Metrics?.Times,
-            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, outages, conditions, applied);
+            row => found.CatchUps.GetValueOrDefault(row.Id).AtNanos, outages, conditions, found.AppliedFaults);
         return ([.. faults.Select(Completed)], recoveries);
 
         FaultMetrics Completed(FaultMetrics fault) => fault with

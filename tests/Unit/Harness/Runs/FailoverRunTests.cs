@@ -505,7 +505,7 @@ public sealed class FailoverRunTests : IDisposable
     [Theory]
     [InlineData("pause:primary@8s for 3s")]
     [InlineData("kill:primary@8s for 3s")]
-    [InlineData("kill:primary@5500ms for 3s")]
+    [InlineData("kill:primary@6500ms for 3s")]
     public void A_failover_is_not_charged_with_the_outage_of_a_fault_that_follows_it(string later)
     {
         var run = Run("--duration=20s", "--allow-outage=true", "--fault=kill:primary@3s for 11s;" + later);
@@ -514,6 +514,23 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Equal([[1], [2]], run.Summary.Outages!.Select(outage => outage.FaultIds));
         Assert.Equal([0], failover.Outages);
         Assert.InRange(failover.WritesDownNs!.Value / 1e9, 1.9, 2.1);
+    }
+
+    [Theory]
+    [InlineData(-1, new[] { 1, 2 }, true)]
+    [InlineData(2, new[] { 1, 2 }, false)]
+    [InlineData(2, new[] { 1 }, true)]
+    public void An_outage_after_the_takeover_counts_for_the_failover_only_if_it_has_no_other_suspect(
+        int secondsAfterTakeover, int[] faultIds, bool counts)
+    {
+        var run = Run("--failovers=1").Run.Summary;
+        var failover = run.Failovers!.Attempts[0];
+        var start = failover.TakeoverNs!.Value + (secondsAfterTakeover * Second);
+        var outage = new Outage(start, start + (60 * Second), 0, 60 * Second) { FaultIds = faultIds };
+
+        var found = FailoverAnalysis.WithOutages(failover, run with { Outages = [outage] });
+
+        Assert.Equal((counts, counts), (found.Outages.Contains(0), found.WritesDownNs >= outage.WriteNs));
     }
 
     [Fact]

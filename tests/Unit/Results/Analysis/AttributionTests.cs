@@ -30,18 +30,16 @@ public sealed class AttributionTests
     [Theory]
     [InlineData(8_000, 11_000, 3_000, "1")]
     [InlineData(8_000, 11_000, 7_950, "2")] // A request was in flight.
+    [InlineData(8_000, 11_000, 8_900, "2")]
     [InlineData(8_000, 11_000, 6_500, "1 2")] // Fault 2 came during the outage.
-    [InlineData(8_000, 11_000, 11_200, "2")] // The node of fault 2 returns.
+    [InlineData(8_000, 20_000, 10_000, "1 2")] // Either fault may have had a delayed effect.
+    [InlineData(8_000, 11_000, 12_000, "1 2")] // The node of fault 2 has just returned.
     [InlineData(8_000, 11_000, 20_000, "1")] // Fault 2 is long over.
-    [InlineData(8_000, 28_000, 30_200, "1")] // The node of fault 1 returns last.
-    [InlineData(8_000, 40_000, 30_200, "1")]
+    [InlineData(8_000, 28_000, 31_000, "1")] // The node of fault 1 returned last.
     [InlineData(3_150, 11_000, 3_200, "1 2")] // The faults came together.
-    [InlineData(3_150, 11_000, 11_200, "2")]
-    [InlineData(3_150, 30_100, 30_200, "1 2")]
     [InlineData(29_990, 40_000, 30_000, "2")] // A new fault is a likelier cause than a return.
-    [InlineData(30_010, 40_000, 30_020, "2")]
-    [InlineData(32_000, 40_000, 30_500, "1 2")]
-    public void An_outage_belongs_to_the_last_fault_or_healing_before_it(
+    [InlineData(8_000, 11_000, 40_000, "")]
+    public void A_fresh_fault_explains_an_outage_alone_and_otherwise_all_active_faults_are_named(
         long secondMs, long healedMs, long fromMs, string expected)
     {
         AppliedFault[] faults = [Fault(1, 3_000, 30_000), Fault(2, secondMs, healedMs)];
@@ -50,16 +48,34 @@ public sealed class AttributionTests
     }
 
     [Theory]
-    [InlineData(7_000L, "2")]
-    [InlineData(9_000L, "1 2")]
+    [InlineData(6_500L, "2")]
+    [InlineData(7_500L, "1 2")]
     [InlineData(null, "1 2")]
-    public void A_fault_of_the_primary_shares_the_outage_of_a_fault_that_came_before_the_takeover(
-        long? takeoverMs, string expected)
+    public void A_fault_of_the_primary_stays_fresh_until_a_second_after_the_takeover(long? takeoverMs, string expected)
     {
         FaultRow[] rows = [Row(1, 3_000, 30_000), Row(2, 8_000, 20_000)];
         var failover = new Failover(1, "n1", 3 * Second, FailoverOutcome.TookOver) { TakeoverNs = takeoverMs * Ms };
 
-        Assert.Equal(expected, string.Join(' ', CausesAt(10_000, AppliedFault.AllOf(rows, [failover]))));
+        Assert.Equal(expected, string.Join(' ', CausesAt(8_000, AppliedFault.AllOf(rows, [failover]))));
+    }
+
+    /// <summary>Fault 1 lasts from 3 to 30 s and fault 2 from 9 to 13 s. The first outage is from 3 to 4 s.</summary>
+    [Theory]
+    [InlineData(9_000, "1: 1; 2: 1")]
+    [InlineData(11_000, "1 2: 2")]
+    [InlineData(30_500, "1: 2; 2: 0")]
+    public void The_applications_outages_are_added_up_only_for_faults_that_share_one(long secondMs, string expected)
+    {
+        var calls = Enumerable.Range(0, 900).Select(i => i * 50L).Select(ms => new AppCall(
+            ms * Ms, 5 * Ms, Fails(ms, 3_000) || Fails(ms, secondMs) ? AppReply.Failed : AppReply.Ok));
+        AppliedFault[] faults = [Fault(1, 3_000, 30_000), Fault(2, 9_000, 13_000)];
+
+        var app = AppJudge.Of("GET /", [.. calls], 20, 45 * Second, faults, [], plansFaults: true);
+
+        var seconds = app.Recoveries.Select(each => $"{string.Join(' ', each.FaultIds)}: {each.DownNs / 1e9:F0}");
+        Assert.Equal(expected, string.Join("; ", seconds));
+
+        static bool Fails(long ms, long fromMs) => ms >= fromMs && ms < fromMs + 1_000;
     }
 
     [Fact]
