@@ -72,9 +72,12 @@ internal static class RoleNews
         string bound = splits.Count == 1 ? "" : "up to ";
         string length = (goesOn ? "at least " : bound) + Units.Nanos(worst.LengthNs);
         string who = splits.Count == 1 ? $"{FailoverNews.Names(worst.Nodes, run)} were both" : "two nodes were";
+
+        // A primary that refused the kept connection's writes may have that guard already.
+        bool didRefuse = run.Summary.KeptWrites?.Outages?.Any(outage => outage.Failed > 0) == true;
         yield return new News(NewsRank.Alarm, $"{lead} {who} primary for {length}")
         {
-            Next = "make a primary refuse writes once it has lost its replicas",
+            Next = $"make a primary refuse writes {(didRefuse ? "sooner " : "")}once it has lost its replicas",
         };
 
         yield return new News(NewsRank.Aftermath, worst is { Deposed: { } node, AcknowledgedNs: long nanos }

@@ -78,6 +78,23 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Theory]
+    [InlineData(0, "refuse writes once")]
+    [InlineData(50, "refuse writes sooner once")]
+    public void The_advice_after_a_split_brain_allows_for_a_primary_that_did_refuse_writes(long refused, string advice)
+    {
+        var run = Run("--failovers=1");
+        var summary = run.Summary with
+        {
+            SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)],
+            KeptWrites = new(100, 50, 100, 1) { Outages = [new SideOutage(0, 10 * Second, refused, HasEnded: true)] },
+        };
+
+        var screen = SummaryForms.ForScreen(run.Run with { Summary = summary }, 120);
+
+        Assert.Contains(advice, screen, StringComparison.Ordinal);
+    }
+
+    [Theory]
     [InlineData(12)]
     [InlineData(int.MaxValue)]
     public void Lost_writes_are_counted_exactly_at_the_failover_that_lost_them(int newest)
