@@ -49,6 +49,9 @@ public sealed record FaultRecord
     /// <summary>The time at which the node responded again.</summary>
     public long? HealedNanos { get; init; }
 
+    /// <summary>The time at which the injection or the healing was given up.</summary>
+    public long? FailedNanos { get; init; }
+
     /// <summary>
     /// The observed effect, such as an exit code or process state, or the reason the fault was not applied.
     /// </summary>

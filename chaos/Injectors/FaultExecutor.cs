@@ -227,6 +227,7 @@ public sealed partial class FaultExecutor(
             record = record with
             {
                 State = FaultState.NotApplied, AppliedNanos = null, Evidence = occasion + e.Message,
+                FailedNanos = nowNanos(),
             };
         }
 
@@ -324,7 +325,7 @@ public sealed partial class FaultExecutor(
         }
         catch (Exception e) when (e is not OperationCanceledException || !cancel.IsCancellationRequested)
         {
-            record = record with { State = FaultState.NotHealed, HealEvidence = e.Message };
+            record = record with { State = FaultState.NotHealed, HealEvidence = e.Message, FailedNanos = nowNanos() };
         }
 
         Update(record);

@@ -333,7 +333,7 @@ internal static class Flags
     public static readonly Flag<long> FailoverWait = Add(OfFaults, "--failover-wait", Forms.Duration(zeroAllowed: true),
         "Keeps a primary down until it has a successor, and delays later faults until the cluster has recovered. Each "
         + "wait lasts at most this long, and extends the run.",
-        text: "with --failovers, 2m for a running store, and otherwise 30s");
+        text: "with --failovers or after a deletion, 2m for a running store, and otherwise 30s");
 
     public static readonly Flag<bool> AllowOutage = Add(OfFaults, "--allow-outage", Forms.Switch,
         "Permits more unavailable nodes than the cluster tolerates.");

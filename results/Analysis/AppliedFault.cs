@@ -12,10 +12,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
 
     public long? HealRequestedNs { get; init; }
 
-    /// <summary>True if the fault took a primary away.</summary>
-    public bool TookPrimary { get; init; }
-
-    /// <summary>The time at which a probe first saw that primary's successor. Null if none was seen.</summary>
+    /// <summary>If the fault took a primary away, the time at which a probe first saw a successor.</summary>
     public long? TakeoverNs { get; init; }
 
     /// <summary>The fault's time, until the cluster was complete again.</summary>
@@ -27,15 +24,8 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
     /// <summary>Returns true from the start to the healing. Requests in flight at the start count too.</summary>
     public bool IsActiveAt(long nanos) => nanos >= StartNs - ServiceLog.WindowNanos && !(HealedNs < nanos);
 
-    /// <summary>
-    /// Returns true while the cluster is still reacting to the fault. That takes a second, which for a fault of the
-    /// primary begins with the takeover.
-    /// </summary>
-    public bool IsFreshAt(long nanos)
-    {
-        var since = TookPrimary ? TakeoverNs : StartNs;
-        return IsActiveAt(nanos) && !(since + Outage.CalmNanos < nanos);
-    }
+    /// <summary>Returns true while the cluster is still reacting: until a second after the start or takeover.</summary>
+    public bool IsFreshAt(long nanos) => IsActiveAt(nanos) && nanos <= (TakeoverNs ?? StartNs) + Outage.CalmNanos;
 
     public static List<AppliedFault> AllOf(IEnumerable<FaultRow> rows, IReadOnlyList<Failover> failovers) =>
     [
@@ -45,7 +35,7 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
            select new AppliedFault(row.Id, row.AppliedNs!.Value, row.HealedNs, failover?.RejoinedNs)
            {
                Kind = row.Kind, RequestedNs = row.RequestedNs, HealRequestedNs = row.HealRequestedNs,
-               TookPrimary = failover is not null, TakeoverNs = failover?.TakeoverNs,
+               TakeoverNs = failover?.TakeoverNs,
            },
     ];
 }

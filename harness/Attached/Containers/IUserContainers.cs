@@ -53,8 +53,8 @@ internal interface IUserNodes : IAsyncDisposable
     /// <summary>Undoes a fault, without waiting for the store's server.</summary>
     Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel);
 
-    /// <summary>A node that its platform does not count as ready yet, or null.</summary>
-    int? UnreadyNode => null;
+    /// <summary>The nodes that their platform does not count as ready yet.</summary>
+    IReadOnlyList<int> UnreadyNodes => [];
 
     /// <inheritdoc cref="ICluster.Flaws"/>
     IReadOnlyList<Cause> Flaws => [];

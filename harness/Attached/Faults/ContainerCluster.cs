@@ -22,7 +22,7 @@ internal sealed class ContainerCluster(
 {
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(100);
 
-    /// <summary>The time of each fault's first healing, so that a retry does not wait for its Pod again.</summary>
+    /// <summary>The time of each fault's first healing, from which a retry counts too.</summary>
     private readonly ConcurrentDictionary<int, long> _firstHealings = new();
 
     // Each node has its own probe, because the nodes may have different logins.
@@ -55,8 +55,8 @@ internal sealed class ContainerCluster(
 
     public IReadOnlyList<Cause> Flaws => nodes.Flaws;
 
-    /// <inheritdoc cref="IUserNodes.UnreadyNode"/>
-    public int? UnreadyNode => nodes.UnreadyNode;
+    /// <inheritdoc cref="IUserNodes.UnreadyNodes"/>
+    public IReadOnlyList<int> UnreadyNodes => nodes.UnreadyNodes;
 
     public Task<IReadOnlyList<Period>> TakeProxyPausesAsync() => Task.FromResult(nodes.TakeStalls());
 
@@ -73,8 +73,7 @@ internal sealed class ContainerCluster(
     public async Task<FaultEvidence> HealAsync(PlannedFault fault, int node, CancellationToken cancel)
     {
         var time = options.Time;
-        var begun = time.GetTimestamp();
-        var first = _firstHealings.GetOrAdd(fault.Id, begun);
+        var begun = _firstHealings.GetOrAdd(fault.Id, time.GetTimestamp());
         var undone = await nodes.HealAsync(fault, node, cancel);
         if (!fault.Kind.EndsNode || undone.Refutation is not null)
         {
@@ -82,29 +81,22 @@ internal sealed class ContainerCluster(
         }
 
         var readyWait = TimeSpan.FromMicroseconds(fault.ReadyWaitNanos / 1000);
-        var timeout = options.System.Launcher.StartTimeout;
-        var problem = "";
-        await foreach (var waited in time.PollAsync(Poll, TimeSpan.MaxValue, cancel))
+        await AwaitServerAsync(node, readyWait - time.GetElapsedTime(begun), cancel);
+        await time.PollAsync(Poll, readyWait - time.GetElapsedTime(begun), cancel)
+            .UntilAsync(() => !UnreadyNodes.Contains(node) || interruption.IsCancellationRequested);
+        var took = time.GetElapsedTime(begun);
+        if (!UnreadyNodes.Contains(node))
         {
-            var isServing = await StatusAsync(node, cancel) is { IsCaughtUp: true };
-            var awaitsPods = readyWait > TimeSpan.Zero && !interruption.IsCancellationRequested;
-            var unready = isServing && awaitsPods ? UnreadyNode : null;
-            if (isServing && unready is null)
-            {
-                return undone.Then(Invariant($"ready after {time.GetElapsedTime(begun).TotalMilliseconds:F0} ms"));
-            }
-
-            var isOverdue = waited >= patience && time.GetElapsedTime(first) >= readyWait;
-            if (waited >= timeout && (isOverdue || interruption.IsCancellationRequested))
-            {
-                problem = unready is { } pod
-                    ? Invariant($"the Pod {found.Nodes[pod].ShortName} was not Ready within {time.GetElapsedTime(first).TotalSeconds:F0} s; see: {nodes.LogCommand(pod)}")
-                    : Invariant($"{found.Nodes[node].Name} was started, but not ready within {waited.TotalSeconds:F0} s; see: {nodes.LogCommand(node)}");
-                break;
-            }
+            return undone.Then(Invariant($"ready after {took.TotalMilliseconds:F0} ms"));
         }
 
-        throw new NodeControlException(problem);
+        if (readyWait > TimeSpan.Zero && !interruption.IsCancellationRequested)
+        {
+            throw new NodeControlException(Invariant(
+                $"the new Pod of {found.Nodes[node].ShortName} was not Ready within {took.TotalSeconds:F0} s; raise --failover-wait, or check the Pod's probes"));
+        }
+
+        return undone.Then(Invariant($"serving after {took.TotalMilliseconds:F0} ms, but not Ready yet"));
     }
 
     public Task UndoFaultsAsync() => nodes.UndoFaultsAsync();
@@ -131,5 +123,25 @@ internal sealed class ContainerCluster(
     {
         await Task.WhenAll(_probes.Select(probe => probe.DisposeAsync().AsTask()));
         await nodes.DisposeAsync();
+    }
+
+    /// <param name="allowed">The time that the fault allows the server, beyond the start timeout too.</param>
+    private async Task AwaitServerAsync(int node, TimeSpan allowed, CancellationToken cancel)
+    {
+        var timeout = options.System.Launcher.StartTimeout;
+        await foreach (var waited in options.Time.PollAsync(Poll, TimeSpan.MaxValue, cancel))
+        {
+            if (await StatusAsync(node, cancel) is { IsCaughtUp: true })
+            {
+                return;
+            }
+
+            var isOverdue = waited >= patience && waited >= allowed;
+            if (waited >= timeout && (isOverdue || interruption.IsCancellationRequested))
+            {
+                throw new NodeControlException(Invariant(
+                    $"{found.Nodes[node].Name} was started, but not ready within {waited.TotalSeconds:F0} s; see: {nodes.LogCommand(node)}"));
+            }
+        }
     }
 }

@@ -23,8 +23,9 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.Output.ResultsRoot);
         var run = await RunPlanner.PlanAsync(options, cancel);
+        var waits = run.Schedule.Faults.Any(fault => fault.ReadyWaitNanos > 0) ? ", and the waits for Pods" : "";
         Write(context, [.. PlanText.Of(run), ("directory", PlanText.DirectoryOf(run)),
-            ("takes", PlanText.Time(PlanText.SecondsOf(run)))]);
+            ("takes", PlanText.Time(PlanText.SecondsOf(run)) + waits)]);
         return await JudgeAsync(run, context, cancel);
     }
 

@@ -74,7 +74,9 @@ internal sealed class PodFaults(
             return IsReplaced() ? (FaultEvidence)$"Kubernetes started the new Pod {node.Current?.Name()}"
                 : throw new NodeControlException($"Kubernetes has not replaced {pod.Name()} yet; see: kubectl get pods --namespace {api.Namespace}");
         };
-        return Invariant($"{pod.Name()} is being deleted, with a grace period of {grace.TotalSeconds} s");
+        var wait = fault.ReadyWaitNanos == 0 ? ""
+            : $"; the schedule waits up to {DurationText.Format(fault.ReadyWaitNanos)} until its replacement is Ready";
+        return Invariant($"{pod.Name()} is being deleted, with a grace period of {grace.TotalSeconds} s{wait}");
 
         bool IsReplaced() => node.Current?.Metadata.Uid != pod.Metadata.Uid && node.Start() is not null;
     }

@@ -45,7 +45,8 @@ internal sealed class PodNodes(KubeApi api, RelayClient relay, IReadOnlyList<Use
     public IReadOnlyList<Cause> Flaws => !relay.IsLost ? []
         : [new(CauseKind.ClientFailed, $"the harness lost its relay Pod, so the run says nothing about the store: {relay.Failure}")];
 
-    public int? UnreadyNode => _readiness.Awaited([.. nodes.Select(node => node.Current)], DateTime.UtcNow);
+    public IReadOnlyList<int> UnreadyNodes =>
+        _readiness.Awaited([.. nodes.Select(node => node.Current)], DateTime.UtcNow);
 
     public IReadOnlyList<Period> TakeStalls() => relay.TakeStalls();
 

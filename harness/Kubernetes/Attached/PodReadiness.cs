@@ -15,12 +15,13 @@ internal sealed class PodReadiness
     /// <summary>Notes the state before the first fault, when a Pod that is unready for long is so by design.</summary>
     public void Begin(IReadOnlyList<V1Pod?> pods, DateTime now) => _excused ??= CountLasting(Unready(pods, now));
 
-    /// <summary>Returns the index of a Pod that should still become Ready, or null.</summary>
+    /// <summary>Returns the indexes of the unready Pods, newest first, or none if enough Pods are Ready.</summary>
     /// <param name="pods">The current Pod of each node. Null stands for one that has no replacement yet.</param>
-    public int? Awaited(IReadOnlyList<V1Pod?> pods, DateTime now)
+    public IReadOnlyList<int> Awaited(IReadOnlyList<V1Pod?> pods, DateTime now)
     {
         var unready = Unready(pods, now);
-        return unready.Count > (_excused ?? CountLasting(unready)) ? unready.MinBy(each => each.Age).Index : null;
+        var excused = _excused ?? CountLasting(unready);
+        return unready.Count > excused ? [.. unready.OrderBy(each => each.Age).Select(each => each.Index)] : [];
     }
 
     private static List<(int Index, TimeSpan Age)> Unready(IReadOnlyList<V1Pod?> pods, DateTime now) =>

@@ -179,7 +179,7 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         }
 
         // Services and operators use only Pods that are Ready, whatever their servers say.
-        return cluster is ContainerCluster { UnreadyNode: { } pod }
+        return cluster is ContainerCluster { UnreadyNodes: [var pod, ..] }
             ? $"the Pod {Shown(LinkPlan.NodeName(pod))} is not Ready" : null;
     }
 

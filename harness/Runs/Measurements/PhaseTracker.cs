@@ -147,7 +147,7 @@ internal sealed class PhaseTracker(
             _records[record.Fault.Id] = record;
             if (record.State != before?.State && Describe(record) is { } text)
             {
-                var at = record.HealedNanos ?? record.AppliedNanos ?? record.RequestedNanos;
+                var at = record.HealedNanos ?? record.FailedNanos ?? record.AppliedNanos ?? record.RequestedNanos;
                 view.FaultEvent((at - record.RequestedNanos + record.Fault.AtNanos) / 1e9, text);
             }
 

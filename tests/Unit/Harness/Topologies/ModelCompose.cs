@@ -88,8 +88,11 @@ internal sealed class ModelCompose(ModelNetwork network) : IUserContainers
 
         public IReadOnlyList<string> Notes => [];
 
-        public int? UnreadyNode => project.Hits.Find(hit => hit.ReadyAt > hit.Server.Cluster.Now) is { } late
-            ? project.Nodes.IndexOf(late.Server) : null;
+        public IReadOnlyList<int> UnreadyNodes =>
+        [
+            .. project.Hits.Where(hit => hit.ReadyAt > hit.Server.Cluster.Now || hit.Server.Health == Health.Paused)
+                .Select(hit => project.Nodes.IndexOf(hit.Server)),
+        ];
 
         public IReadOnlyList<NeighbourEvent>? NeighbourEvents(long nowNanos) => null;
 

@@ -22,14 +22,28 @@ public sealed class ScheduledDeletionTests
         Assert.Equal(VerdictKind.Valid, attempt.Run!.Summary.Verdict);
     }
 
-    [Fact]
-    public void No_second_Pod_is_deleted_if_the_first_replacement_never_becomes_Ready()
+    [Theory]
+    [InlineData(10)]
+    [InlineData(40)]
+    public void No_second_Pod_is_deleted_if_the_first_replacement_is_not_Ready_in_time(int waitSeconds)
     {
-        var attempt = Run(readySeconds: 3600, " --failover-wait 40s");
+        var attempt = Run(readySeconds: 3600, $" --failover-wait {waitSeconds}s");
 
+        var summary = attempt.Run!.Summary;
         Assert.Single(attempt.Project.Hits);
-        Assert.Equal(VerdictKind.Void, attempt.Run!.Summary.Verdict);
-        Assert.Contains("was not Ready within", attempt.Text, StringComparison.Ordinal);
+        Assert.Equal(VerdictKind.Void, summary.Verdict);
+        Assert.Contains($"was not Ready within {waitSeconds} s", attempt.Text, StringComparison.Ordinal);
+        Assert.InRange(summary.MeasuredNs / 1e9, 20, 20 + waitSeconds);
+    }
+
+    [Fact]
+    public void A_deletion_does_not_wait_for_a_Pod_that_another_fault_keeps_unready()
+    {
+        var summary = Run(readySeconds: 3, " --allow-outage --fault pause:0@1s").Run!.Summary;
+
+        var deletions = summary.Faults.Where(fault => fault.Kind == "delete").ToList();
+        Assert.Equal(2, deletions.Count);
+        Assert.All(deletions, fault => Assert.InRange((fault.HealedNs - fault.AppliedNs)!.Value / 1e9, 4, 5));
     }
 
     private static Attempt Run(int readySeconds, string options)

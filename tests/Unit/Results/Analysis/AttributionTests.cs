@@ -50,7 +50,7 @@ public sealed class AttributionTests
     [Theory]
     [InlineData(6_500L, "2")]
     [InlineData(7_500L, "1 2")]
-    [InlineData(null, "1 2")]
+    [InlineData(null, "2")]
     public void A_fault_of_the_primary_stays_fresh_until_a_second_after_the_takeover(long? takeoverMs, string expected)
     {
         FaultRow[] rows = [Row(1, 3_000, 30_000), Row(2, 8_000, 20_000)];

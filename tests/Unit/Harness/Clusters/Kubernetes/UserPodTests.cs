@@ -148,9 +148,9 @@ public sealed class UserPodTests
         var readiness = new PodReadiness();
 
         var first = readiness.Awaited([.. before.Select(Of)], now);
-        Assert.Equal(before.Contains('n', StringComparison.Ordinal), first is not null);
+        Assert.Equal(before.Contains('n', StringComparison.Ordinal), first.Count > 0);
         readiness.Begin([.. before.Select(Of)], now);
-        Assert.Equal(awaited, readiness.Awaited([.. after.Select(Of)], now));
+        Assert.Equal(awaited, readiness.Awaited([.. after.Select(Of)], now).Cast<int?>().FirstOrDefault());
 
         V1Pod? Of(char state) => state == '-' ? null : new()
         {
