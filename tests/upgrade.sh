@@ -1,7 +1,7 @@
 #!/bin/sh
 # Upgrades clusters of the released nodes to today's under load, with both strategies:
 #   tests/upgrade.sh [OPTION OF harness run...]
-# The released nodes are built from git history into artifacts/releases, once. Twenty-four runs follow: from each
+# The released nodes are built from git history into artifacts/releases, once. Twenty-six runs follow: from each
 # release, and from a cluster in which every node runs a different release. Exit code 0: all were VALID.
 # HARNESS names another command than ./harness.sh, NODE another program than the one built with it.
 set -eu
@@ -9,7 +9,7 @@ root=$(CDPATH='' cd -- "$(dirname -- "$0")/.." && pwd)
 harness=${HARNESS:-$root/harness.sh}
 today=${NODE:-$root/harness/bin/Release/net11.0/node/testbed-node}
 kept=$root/artifacts/releases
-releases='2abd54a b8afb92 eaafa815 6a48e52e 1b876868 c927ebd9 297faf14 0de277f9 66dd8d7a bf7c1324 d376afa8'
+releases='2abd54a b8afb92 eaafa815 6a48e52e 1b876868 c927ebd9 297faf14 0de277f9 66dd8d7a bf7c1324 d376afa8 af940a96'
 export TESTBED_NODE_PROGRAM=''
 
 for commit in $releases; do
@@ -33,9 +33,9 @@ export TESTBED_RELEASES="$kept"
 cat >"$kept/mixed/node/testbed-node" <<'END'
 #!/bin/sh
 case " $* " in
-  *" --id 0 "*) exec "$TESTBED_RELEASES/d376afa8/node/testbed-node" "$@" ;;
+  *" --id 0 "*) exec "$TESTBED_RELEASES/af940a96/node/testbed-node" "$@" ;;
   *" --id 4 "*) exec "$TESTBED_RELEASES/c927ebd9/node/testbed-node" "$@" ;;
-  *" --id 1 "*) exec "$TESTBED_RELEASES/bf7c1324/node/testbed-node" "$@" ;;
+  *" --id 1 "*) exec "$TESTBED_RELEASES/d376afa8/node/testbed-node" "$@" ;;
   *" --id 3 "*) exec "$TESTBED_RELEASES/b8afb92/node/testbed-node" "$@" ;;
   *) exec "$TESTBED_RELEASES/2abd54a/node/testbed-node" "$@" ;;
 esac

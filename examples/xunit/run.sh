@@ -6,7 +6,7 @@ here=$(cd "$(dirname "$0")" && pwd)
 work=$(mktemp -d)
 
 # NuGet never takes a version anew that it has cached, so each try has its own.
-version=0.11.0-example.$(date +%s)
+version=0.12.0-example.$(date +%s)
 cache=$(dotnet nuget locals global-packages --list | sed 's/^[^:]*: //')
 finish() {
   status=$?
