@@ -332,7 +332,7 @@ internal sealed class FailoverSeries(
         };
         _executor.Update(record);
         Round = new Failover(_round, witness.PrimaryNames, start, FailoverOutcome.NobodyTookOver);
-        var command = trigger.RunAsync(cancel);
+        var command = RunTriggerAsync(cancel);
         var deadline = NewDeadline();
         try
         {
@@ -349,11 +349,7 @@ internal sealed class FailoverSeries(
                 Tell("waiting for the trigger to finish");
             }
 
-            if (await FinishAsync(record) is { Failure: not null } last)
-            {
-                Tell($"the trigger {last.Failure}; {last.Output}");
-            }
-
+            await FinishAsync(record);
             throw;
         }
 
@@ -384,7 +380,7 @@ internal sealed class FailoverSeries(
             return Now >= deadline;
         }
 
-        async Task<TriggerResult> FinishAsync(FaultRecord open)
+        async Task FinishAsync(FaultRecord open)
         {
             var requested = open.HealRequestedNanos ?? Now;
             var end = await command;
@@ -392,8 +388,19 @@ internal sealed class FailoverSeries(
             {
                 State = FaultState.Healed, HealRequestedNanos = requested, HealedNanos = Now, HealEvidence = end.Output,
             });
-            return end;
         }
+    }
+
+    /// <summary>Reports a failure at once, because the command may have left the store without a primary.</summary>
+    private async Task<TriggerResult> RunTriggerAsync(CancellationToken cancel)
+    {
+        var result = await trigger.RunAsync(cancel);
+        if (result.Failure is not null)
+        {
+            Tell($"the trigger {result.Failure}; {result.Output}");
+        }
+
+        return result;
     }
 
     /// <summary>Returns false if the wait is over before a successor was seen.</summary>
