@@ -8,7 +8,8 @@ using Testbed.Clients.Sql;
 namespace Testbed.Clients.MySql;
 
 /// <summary>MySQL, MariaDB and Galera, through MySqlConnector. That driver never retries a statement.</summary>
-internal sealed partial class MySqlDialect : SqlDialect
+/// <param name="checksRole">False if an administrator's writes may succeed on a read-only node.</param>
+internal sealed partial class MySqlDialect(bool checksRole = true) : SqlDialect
 {
     private const string SessionSetting = "session";
 
@@ -36,8 +37,11 @@ internal sealed partial class MySqlDialect : SqlDialect
     /// </summary>
     private const string CaughtUp = "SET STATEMENT wsrep_sync_wait = 1 FOR ";
 
-    private const string Row = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
-    private const string Upsert = $"INSERT {Row} ON DUPLICATE KEY UPDATE v = ";
+    private const string CheckedRow = $"INTO testbed_kv VALUES (IF({Writable}, ?, NULL), ?)";
+    private const string PlainRow = "INTO testbed_kv VALUES (?, ?)";
+    private const string OrUpdate = " ON DUPLICATE KEY UPDATE v = ";
+
+    private readonly string _row = checksRole ? CheckedRow : PlainRow;
 
     public override IReadOnlyList<string> Settings => [SessionSetting, .. TlsVersions.Settings];
 
@@ -48,9 +52,11 @@ internal sealed partial class MySqlDialect : SqlDialect
     // ProxySQL's usual rules and MaxScale send any other SELECT to a replica. This locks no row of a subquery.
     public override string AtPrimary => " FOR UPDATE";
 
-    public override string WhereWritable => $"WHERE {Writable} AND";
+    public override string WhereWritable => checksRole ? $"WHERE {Writable} AND" : base.WhereWritable;
 
-    public override string CommitWrites => $"SELECT {Writable}; COMMIT";
+    public override SqlDialect Plain => new MySqlDialect(checksRole: false);
+
+    public override string CommitWrites => checksRole ? $"SELECT {Writable}; COMMIT" : base.CommitWrites;
 
     public override string CreateTable =>
         "CREATE TABLE IF NOT EXISTS testbed_kv (k VARBINARY(3072) PRIMARY KEY, v LONGBLOB NOT NULL) ENGINE = InnoDB";
@@ -68,14 +74,14 @@ internal sealed partial class MySqlDialect : SqlDialect
     public override string ClientPort =>
         "SELECT SUBSTRING_INDEX(host, ':', -1) FROM information_schema.processlist WHERE id = CONNECTION_ID()";
 
-    public override string Put => Upsert + "VALUES(v)";
+    public override string Put => field ??= PutMany("");
 
-    public override string PutIfAbsent => $"INSERT IGNORE {Row}";
+    public override string PutIfAbsent => field ??= $"INSERT IGNORE {_row}";
 
-    public override string Append => Upsert + "CONCAT(v, VALUES(v))";
+    public override string Append => field ??= $"INSERT {_row}{OrUpdate}CONCAT(v, VALUES(v))";
 
     // The check in the first row fails the whole statement on a read-only node.
-    public override string PutMany(string moreRows) => $"INSERT {Row}{moreRows} ON DUPLICATE KEY UPDATE v = VALUES(v)";
+    public override string PutMany(string moreRows) => $"INSERT {_row}{moreRows}{OrUpdate}VALUES(v)";
 
     public override string Begin(string level) => $"SET TRANSACTION ISOLATION LEVEL {level}; START TRANSACTION";
 

@@ -18,17 +18,20 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     private const string Scan = "SELECT k, v FROM testbed_kv WHERE k >= ? ORDER BY k LIMIT ?";
 
     private readonly SqlLogin[] _logins;
-    private readonly SqlDialect _dialect;
+    private readonly bool _isSingleUse;
     private readonly string _level;
     private readonly string _getAtPrimary;
     private readonly string _delete;
     private readonly string _swap;
+    private volatile SqlDialect _dialect;
+    private volatile bool _isKept;
     private volatile StoreFault? _fatal;
 
     public SqlClient(SqlDialect dialect, ExternalClientOptions options)
         : base(options)
     {
         _dialect = dialect;
+        _isSingleUse = options.IsSingleUse;
         _level = LevelOf(options);
         _getAtPrimary = $"SELECT {dialect.IsStandby}, ({Select}){dialect.AtPrimary}";
         _delete = $"DELETE FROM testbed_kv {dialect.WhereWritable} k = ?";
@@ -113,6 +116,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
                 if (!call.IsRead && found.Outcome == Outcome.Ok)
                 {
                     session.ConfirmPrimary(begunAt);
+                    KeepAsDriver();
                 }
 
                 return (found with { Node = node }, null);
@@ -141,6 +145,19 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     {
         await base.ReleaseAsync();
         Array.ForEach(_logins, login => login.Dispose());
+    }
+
+    /// <summary>
+    /// Stops checking the role of a single connection once a write has reached the primary. The connection then loses
+    /// what an application's would, but never begins to write at a node that is a replica already.
+    /// </summary>
+    private void KeepAsDriver()
+    {
+        if (_isSingleUse && !_isKept)
+        {
+            _dialect = _dialect.Plain;
+            _isKept = true;
+        }
     }
 
     private async Task<StoreFault?> CreateTableAsync(SqlSession session, CancellationToken cancel)
@@ -208,12 +225,12 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         // Replica reads use at most REPEATABLE READ, because PostgreSQL's standbys do not support SERIALIZABLE. Never
         // request READ WRITE, which would override a server's read-only default.
         var level = call.ReadsReplica && _level == Serializable ? RepeatableRead : _level;
-        var begin = $"{_dialect.Begin(level)}{(call.ReadsReplica ? " READ ONLY" : "")}; SELECT {_dialect.IsStandby}";
+        var begin = _dialect.Begin(level) + (call.ReadsReplica ? " READ ONLY" : "");
         try
         {
             session.IsInTransaction = true;
-            var begun = await session.RunAsync(begin, [], cancel);
-            if (begun.IsFromStandby && !call.ReadsReplica)
+            var begun = await session.RunAsync(_isKept ? begin : $"{begin}; SELECT {_dialect.IsStandby}", [], cancel);
+            if (!_isKept && begun.IsFromStandby && !call.ReadsReplica)
             {
                 return null;
             }

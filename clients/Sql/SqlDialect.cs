@@ -41,6 +41,9 @@ internal abstract class SqlDialect
     /// </summary>
     public virtual string WhereWritable => "WHERE";
 
+    /// <summary>The dialect with an application's writes, which leave it to a read-only node to refuse them.</summary>
+    public virtual SqlDialect Plain => this;
+
     /// <summary>The statement that commits a transaction with writes.</summary>
     public virtual string CommitWrites => "COMMIT";
 

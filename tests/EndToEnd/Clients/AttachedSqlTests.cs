@@ -143,6 +143,7 @@ public sealed class AttachedSqlTests : IDisposable
         await RunAsync($"{replica},{primary}", "database=app", "--workload", "cas", "--rate", "100", "--pin-clients");
         await NoWriteHappensAtAsync(replica, primary);
         await ReadsArePlainButLeaveADemotedPrimaryAsync(primary);
+        await AKeptConnectionWritesAsADriverAsync(primary);
         await AdministerAsync(replica, "STOP SLAVE", "SET GLOBAL read_only = 0");
         await FollowsFailoverAsync(primary, replica, "database=app prepare=false", "SET GLOBAL read_only = 1");
         await RefusesOtherTablesAsync(replica, "database=app", "k VARCHAR(255) PRIMARY KEY, v BLOB",
@@ -252,6 +253,28 @@ public sealed class AttachedSqlTests : IDisposable
         }
 
         await AdministerAsync(primary, "SET GLOBAL read_only = 0");
+    }
+
+    /// <summary>An administrator's open connection goes on writing, but a new one looks for a primary.</summary>
+    private async Task AKeptConnectionWritesAsADriverAsync(string primary)
+    {
+        Func<IKvClient, Task<KvResult>>[] writes =
+        [
+            client => client.PutAsync(Key, Key, Timeout),
+            client => client.TransactAsync([new ListStep(0, "list") { Appended = 2 }], Timeout),
+        ];
+        var options = Options(primary, "database=app") with { IsSingleUse = true };
+        foreach (var write in writes)
+        {
+            await using var kept = _kind.Connect(options);
+            await using var fresh = _kind.Connect(options);
+            Assert.Equal(Outcome.Ok, (await write(kept)).Outcome);
+
+            await AdministerAsync(primary, "SET GLOBAL read_only = 1");
+
+            Assert.Equal((Outcome.Ok, Outcome.Failed), ((await write(kept)).Outcome, (await write(fresh)).Outcome));
+            await AdministerAsync(primary, "SET GLOBAL read_only = 0");
+        }
     }
 
     private async Task RefusesOtherTablesAsync(string node, string settings, params string[] definitions)
