@@ -16,13 +16,16 @@ internal static class PodHarm
     private static readonly string[] Inits =
         ["tini", "tini-static", "dumb-init", "catatonit", "docker-init", "runsvdir", "s6-svscan", "sh", "bash"];
 
-    /// <summary>Returns true if the data are in a directory of the machine, to which the Pod need not return.</summary>
-    public static bool MayLeaveData(V1Pod pod, FoundNode node) =>
-        WhyDataIsLost(pod, node, files: null, volume => volume.HostPath is null) is not null;
-
     /// <summary>Returns a reason and its remedy if the Pod's replacement would differ from it, or null.</summary>
-    public static string? WhyUpgraded(V1Pod pod, V1StatefulSet set)
+    /// <param name="set">Null if the user may not read it.</param>
+    public static string? WhyUpgraded(V1Pod pod, V1StatefulSet? set)
     {
+        if (set is null)
+        {
+            return "you may not read its StatefulSet, so the replacement might get a pending update; "
+                + "have 'get' on statefulsets allowed";
+        }
+
         // A rolling update spares the Pods below its partition.
         var ordinal = int.Parse(pod.Name().Split('-')[^1], CultureInfo.InvariantCulture);
         var isSpared = ordinal - (set.Spec.Ordinals?.Start ?? 0) < set.Spec.UpdateStrategy?.RollingUpdate?.Partition;
@@ -33,7 +36,7 @@ internal static class PodHarm
 
     /// <summary>Returns the reason and the change of the Pod that would allow the fault, or null.</summary>
     /// <param name="inside">Null if the node's container has no shell, as is <paramref name="files"/>.</param>
-    public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside, PodFiles? files = null)
+    public static string? WhyNot(FaultKind kind, V1Pod pod, FoundNode node, PodInside? inside, PodFiles? files)
     {
         if (kind == FaultKinds.Partition)
         {
@@ -71,10 +74,27 @@ internal static class PodHarm
             return why;
         }
 
+        if (WhyDataIsLost(pod, node, files, volume => OutlivesPod(volume) && volume.HostPath is null) is not null)
+        {
+            return "it would leave its data in a hostPath if it returned on another machine; keep it on a persistent volume";
+        }
+
+        if (files is null && !node.IsArbiter && !MountsOf(pod, node).Any(mount => IsDataDirectory(mount.MountPath)))
+        {
+            return "its real mounts cannot be read, so a VOLUME of its image might hide the persistent one; "
+                + "allow a shell in it, or mount the volume at its data directory";
+        }
+
         // These controllers do not wait until the old Pod has stopped, whatever the Deployment's strategy is.
         return controller.Kind is "ReplicaSet" or "ReplicationController" or "Job" && !node.IsArbiter
             ? $"its {controller.Kind} would start a second server on its volume while it still runs; run it in a StatefulSet" : null;
+
+        // No VOLUME can come between a mount and a data directory that have the same path.
+        bool IsDataDirectory(string path) => path.TrimEnd('/') == node.DataDirectory?.TrimEnd('/');
     }
+
+    private static IList<V1VolumeMount> MountsOf(V1Pod pod, FoundNode node) =>
+        pod.Spec.Containers.First(each => each.Name == PodListing.PartsOf(node.Id).Container).VolumeMounts ?? [];
 
     private static string? WhyNoSignals(V1Pod pod, PodInside? inside)
     {
@@ -103,8 +123,7 @@ internal static class PodHarm
             return null;
         }
 
-        var container = pod.Spec.Containers.First(each => each.Name == PodListing.PartsOf(node.Id).Container);
-        var planned = container.VolumeMounts ?? [];
+        var planned = MountsOf(pod, node);
         var volumes =
             from mount in planned
             join volume in pod.Spec.Volumes ?? [] on mount.Name equals volume.Name

@@ -57,9 +57,10 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
                 UsageException.ThrowIf(why is not null, TableLayout.Printable($"cannot {kind} {name}: {why}"));
             }
 
-            if (options.Faults.Contains(FaultKinds.Delete))
+            if (options.Faults.Contains(FaultKinds.Delete) && pod.GetLabel(PodListing.CloudNativePgLabel) is not null)
             {
-                WarnOfDeletion(pod, node);
+                SayOnce("WARNING: CloudNativePG does not hand over at a deletion: for up to 3 minutes by default, the primary "
+                    + "serves only its open connections; to test a switchover or a crash, use --trigger");
             }
         }
     }
@@ -101,16 +102,11 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         }
         catch (KubeException e)
         {
-            // Only a deletion needs no shell, and the search has already warned of the refusal.
+            // Only a deletion may do without a shell, and the search has already warned of the refusal.
             if (kind != FaultKinds.Delete)
             {
                 return $"{e.Message.TrimEnd('.')}; have it allowed";
             }
-        }
-
-        if (kind == FaultKinds.Delete && files is null)
-        {
-            SayOnce("WARNING: the real mounts could not be read, so a VOLUME of the image might hide the persistent one");
         }
 
         var why = PodHarm.WhyNot(kind, pod, node, inside, files);
@@ -122,7 +118,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         return kind == FaultKinds.Delete ? why ?? await WhyUpgradedAsync(session.Api, pod) : why;
     }
 
-    private async Task<string?> WhyUpgradedAsync(KubeApi api, V1Pod pod)
+    private static async Task<string?> WhyUpgradedAsync(KubeApi api, V1Pod pod)
     {
         if (PodDirectory.ControllerOf(pod) is not { Kind: "StatefulSet", ApiVersion: "apps/v1" } owner)
         {
@@ -136,22 +132,7 @@ internal sealed class UserPods(Action<string> say) : IUserContainers, IAsyncDisp
         }
         catch (KubeException e) when (e.Status == HttpStatusCode.Forbidden)
         {
-            SayOnce($"WARNING: you may not get the StatefulSet {owner.Name}; if it has an update pending, a deletion applies that");
-            return null;
-        }
-    }
-
-    private void WarnOfDeletion(V1Pod pod, FoundNode node)
-    {
-        if (PodHarm.MayLeaveData(pod, node))
-        {
-            SayOnce($"WARNING: {pod.Name()} keeps its data in a hostPath, and starts empty if it returns on another machine");
-        }
-
-        if (pod.GetLabel(PodListing.CloudNativePgLabel) is not null)
-        {
-            SayOnce("WARNING: CloudNativePG does not hand over at a deletion: for up to 3 minutes by default, the primary "
-                + "serves only its open connections; to test a switchover or a crash, use --trigger");
+            return PodHarm.WhyUpgraded(pod, set: null);
         }
     }
 

@@ -41,7 +41,9 @@ public sealed class UserPodTests
     [Theory]
     [InlineData("delete", Claim, "/data/pg", null)]
     [InlineData("delete", Claim, null, null)]
-    [InlineData("delete", "hostPath: {path: /x}", "/data", null)]
+    [InlineData("delete", "hostPath: {path: /x}", "/data", "it would leave its data in a hostPath")]
+    [InlineData("delete", "hostPath: {path: /x}", null, "it would leave its data in a hostPath")]
+    [InlineData("kill", "hostPath: {path: /x}", "/data", null)]
     [InlineData("delete", Claim, "/database", "its data in /database")]
     [InlineData("delete", Claim, "/tmp/pg", "its data in /tmp/pg")]
     [InlineData("delete", "emptyDir: {}", "/data/pg", "its data in /data/pg")]
@@ -56,11 +58,31 @@ public sealed class UserPodTests
     {
         var pod = Pod("db-0", volume: volume);
         var node = new FoundNode("db-0/db", "db-0", 5432, null) { DataDirectory = data };
+        var inside = new PodInside(["tini -- postgres"], [], HasTimeout: true);
 
-        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, pod, node, new PodInside(["tini -- postgres"], [], true));
+        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, pod, node, inside, PodFiles.Parse("", ""));
 
         Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
     }
+
+    [Theory]
+    [InlineData("/data", false)]
+    [InlineData("/data/", false)]
+    [InlineData("/data/etcd", true)]
+    [InlineData(null, true)]
+    public void Without_its_real_mounts_a_Pod_is_deleted_only_if_its_volume_is_its_data_directory(
+        string? data, bool isRefused)
+    {
+        var node = new FoundNode("db-0/db", "db-0", 2379, null) { DataDirectory = data };
+
+        var refusal = PodHarm.WhyNot(FaultKinds.Delete, Pod("db-0"), node, inside: null, files: null);
+
+        Assert.Equal(isRefused, refusal is not null);
+    }
+
+    [Fact]
+    public void A_deletion_is_refused_if_the_StatefulSet_cannot_be_read() =>
+        Assert.NotNull(PodHarm.WhyUpgraded(Pod("db-1"), set: null));
 
     [Theory]
     [InlineData("delete", null, "postgres", "", "it has no controller")]
@@ -80,8 +102,9 @@ public sealed class UserPodTests
     {
         var node = new FoundNode("db-0/db", "db-0", 5432, null);
         var inside = first is null ? null : new PodInside([first], [], HasTimeout: true);
+        var pod = Pod("db-0", owner, spec: spec);
 
-        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, Pod("db-0", owner, spec: spec), node, inside);
+        var refusal = PodHarm.WhyNot(FaultKinds.Find(fault)!, pod, node, inside, PodFiles.Parse("", ""));
 
         Assert.Equal(why, why is null ? refusal : refusal?[..why.Length]);
     }
