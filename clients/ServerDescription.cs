@@ -48,6 +48,9 @@ internal sealed record ServerDescription
 
     public Fact<NodeRole> Role { get; init; }
 
+    /// <summary>True if the server is read-only and follows no primary, whatever role it was started in.</summary>
+    public bool IsFenced { get; init; }
+
     /// <summary>The term, timeline or epoch. Of two servers that claim one role, the higher one is newer.</summary>
     public Fact<long> Term { get; init; }
 
@@ -88,7 +91,7 @@ internal sealed record ServerDescription
     /// <summary>Set if the server describes itself to anybody, but would refuse this client's requests.</summary>
     public Unknown? Refusal { get; init; }
 
-    public RoleObservation Observation => new(Role.Value)
+    public RoleObservation Observation => new(IsFenced ? NodeRole.Fenced : Role.Value)
     {
         Term = Term.IsKnown ? Term.Value : null, Identity = Process.Value ?? "", Why = Role.Why?.Words,
         Link = Link,

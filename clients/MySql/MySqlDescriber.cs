@@ -10,7 +10,7 @@ internal static class MySqlDescriber
     public const string Self = $"SELECT @@hostname, @@port, @@server_id, {MySqlDialect.ReadOnly} FOR UPDATE";
 
     /// <summary>Any user may read these. Unlike SELECT, SHOW skips the variables that a server does not have.</summary>
-    public const string Variables = "SHOW VARIABLES WHERE Variable_name IN ('datadir', "
+    public const string Variables = "SHOW VARIABLES WHERE Variable_name IN ('datadir', 'innodb_read_only', "
         + "'group_replication_group_name', 'group_replication_single_primary_mode'); "
         + "SHOW GLOBAL STATUS WHERE Variable_name IN ('Uptime', 'Slaves_running', 'Slaves_connected', "
         + "'wsrep_cluster_state_uuid', 'wsrep_cluster_size', 'wsrep_ready')";
@@ -86,6 +86,11 @@ internal static class MySqlDescriber
             var sourceId = status.Column(SourceIdColumn).Value;
             var link = new SourceLink(serverId, sourceId == "0" ? null : sourceId, takesWrites);
             server = server with { Role = NodeRole.Replica, Link = link };
+        }
+        else if (threads == 0 || status.IsKnown)
+        {
+            // Aurora's readers follow their writer through the shared storage, without a replication thread.
+            server = server with { IsFenced = !takesWrites && Text("innodb_read_only") != "ON" };
         }
 
         if (detail == Detail.Role)

@@ -10,7 +10,12 @@ internal static class PostgresDescriber
     /// <summary>Pgpool-II would send some queries to a standby. This comment sends them where writes go.</summary>
     private const string Select = "/*NO LOAD BALANCE*/ SELECT ";
 
-    public const string Self = Select + "pg_is_in_recovery()::text, coalesce(host(inet_server_addr()), 'local'), "
+    /// <summary>Stands in the place of "false" for a server that is not in recovery, but refuses writes.</summary>
+    private const string Fenced = "fenced";
+
+    public const string Self = Select + "CASE WHEN pg_is_in_recovery() THEN 'true' "
+        + $"WHEN current_setting('transaction_read_only') = 'on' THEN '{Fenced}' ELSE 'false' END, "
+        + "coalesce(host(inet_server_addr()), 'local'), "
         + "current_setting('port'), extract(epoch FROM pg_postmaster_start_time())::text, "
         + "extract(epoch FROM clock_timestamp() - pg_postmaster_start_time())::text";
 
@@ -40,8 +45,9 @@ internal static class PostgresDescriber
         var server = new ServerDescription
         {
             Identity = address, Process = started, Role = NodeRole.Replica, KeepsLog = true,
+            IsFenced = recovers == Fenced,
         };
-        if (recovers == "false")
+        if (recovers is "false" or Fenced)
         {
             var timeline = (await ask(Timeline)).Column(0).Then(Hexadecimal);
             var primary = new WritingServer(address, address, started, SqlAnswers.Number(uptime))

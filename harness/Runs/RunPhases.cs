@@ -597,7 +597,8 @@ internal sealed class RunPhases(
         var replicas = IsBroken ? ReplicaComparison.NotCompared("the cluster no longer serves requests")
             : load.Own.Spec.HasTransactions ? ReplicaComparison.NotCompared("the workload has transactions")
             : await ReplicaCheck.RunAsync(
-                run.Store, run.Faults, run.Context.HasSilentReplicas, cluster, load, _clock, cancel);
+                run.Store, run.Faults, run.Context.HasSilentReplicas, cluster, load, watch.Sampler.Roles.Timeline,
+                _clock, cancel);
         Found = Found with { Replicas = replicas };
         if (replicas.State == ReplicaState.NotCompared && run.Store.Promises.MaxStalenessNanos is { } lag)
         {

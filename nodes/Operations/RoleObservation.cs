@@ -22,6 +22,9 @@ public enum NodeRole
 
     Paused,
     Down,
+
+    /// <summary>The node is read-only, and follows no primary.</summary>
+    Fenced,
 }
 
 /// <summary>The place of a replica in a store whose replicas may accept writes, and may have replicas too.</summary>

@@ -212,6 +212,7 @@ internal static class RolesChart
         NodeRole.Replica => Replica,
         NodeRole.Arbiter => Replica with { Name = "arbiter" },
         NodeRole.Router => Replica with { Name = "router" },
+        NodeRole.Fenced => Replica with { Name = "read-only" },
         NodeRole.Down => new("down", Tone.Muted, 0.5),
         NodeRole.Paused => new("paused", Tone.Muted, 0.5),
         NodeRole.Starting => new("starting", Tone.Orange, 0.35),

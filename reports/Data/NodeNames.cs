@@ -100,7 +100,7 @@ internal static partial class NodeNames
         }
 
         RoleSpan? last = run.Roles().Of(fault.Node)
-            .LastOrDefault(span => span.Role is (NodeRole.Primary or NodeRole.Replica)
+            .LastOrDefault(span => (span.Role == NodeRole.Primary || span.IsDenial)
                 && span.FirstNs <= fault.AppliedNs);
         return last?.Role switch
         {

@@ -42,6 +42,15 @@ internal static class RoleNews
             };
         }
 
+        foreach (string node in state.Detached)
+        {
+            string name = NodeNames.Short(run, node);
+            yield return new News(NewsRank.Alarm, $"The old primary {name} is read-only, and does not follow the new one")
+            {
+                Next = $"make {name} a replica of the new primary",
+            };
+        }
+
         if (state.Down.Count > 0)
         {
             string noun = state.Down.Count == 1 ? "container" : "containers";

@@ -16,7 +16,10 @@ public static class FinalStates
         var answered = before.Where(row => row.IsUp).Select(row => row.Node);
         var silent = last.Where(row => !row.IsUp).Select(row => row.Node).Intersect(answered).Except(down).ToList();
         var primaries = roles.ClaimantsAt(long.MaxValue);
-        return new FinalState(LeadershipOf(roles, rules, primaries, down), primaries, down, silent);
+        return new FinalState(LeadershipOf(roles, rules, primaries, down), primaries, down, silent)
+        {
+            Detached = primaries.Count == 0 ? [] : [.. roles.Nodes.Where(roles.IsDetached)],
+        };
     }
 
     private static Leadership LeadershipOf(
@@ -39,7 +42,7 @@ public static class FinalStates
         }
 
         var doAllDeny = roles.Nodes.Except(down)
-            .All(node => roles.Of(node)[^1].Role is NodeRole.Replica or NodeRole.Arbiter);
+            .All(node => roles.Of(node)[^1] is { IsDenial: true } or { Role: NodeRole.Arbiter });
         return doAllDeny && rules.KnowsAllMembers ? Leadership.NoPrimary : Leadership.Unknown;
     }
 }

@@ -19,7 +19,7 @@ public sealed class RoleTimeline
         _byNode = Spans.GroupBy(span => span.Node).ToDictionary(own => own.Key, own => own.ToList());
         Nodes = [.. _byNode.Keys.OrderBy(node => node.Length).ThenBy(node => node, StringComparer.Ordinal)];
         var firstAnswers = _byNode.Values
-            .Select(own => own.Find(span => span.Role is NodeRole.Primary or NodeRole.Replica));
+            .Select(own => own.Find(span => span.Role == NodeRole.Primary || span.IsDenial));
         UsualPrimaries = Math.Max(1, firstAnswers.Count(span => span?.Role == NodeRole.Primary));
     }
 
@@ -78,6 +78,10 @@ public sealed class RoleTimeline
     /// <summary>Returns true if the node's last answer was a claim to be primary. A missed probe is none.</summary>
     public bool Claims(string node) =>
         Of(node).LastOrDefault(span => span.Role != NodeRole.Unknown)?.Role == NodeRole.Primary;
+
+    /// <summary>Returns true if the node was a primary, is now read-only, and has followed no other since.</summary>
+    public bool IsDetached(string node) => Of(node) is [.., { Role: NodeRole.Fenced }] spans
+        && spans.LastOrDefault(span => span.Role is NodeRole.Primary or NodeRole.Replica)?.Role == NodeRole.Primary;
 
     /// <summary>Returns the claimants if there are more than usual, and otherwise none.</summary>
     public IReadOnlyList<string> RivalsAt(long nanos)
@@ -158,7 +162,7 @@ public sealed class RoleTimeline
         {
             // A node that restarts as a primary has not been promoted, so its claim keeps its age.
             var claims = Of(node).Where(span => span.FirstNs <= nanos).Reverse()
-                .TakeWhile(span => span.Role != NodeRole.Replica).Where(span => span.Role == NodeRole.Primary).ToList();
+                .TakeWhile(span => !span.IsDenial).Where(span => span.Role == NodeRole.Primary).ToList();
             if (claims.Count > 0)
             {
                 claimants.Add((claims[0], RoleAt(node, nanos) == NodeRole.Primary, claims[^1].FirstNs));

@@ -66,6 +66,7 @@ public sealed partial record NodeRow(
         ("leader", _) => NodeRole.Primary,
         ("arbiter", _) => NodeRole.Arbiter,
         ("router", _) => NodeRole.Router,
+        ("fenced", _) => NodeRole.Fenced,
         ("starting", _) or ("", "starting") => NodeRole.Starting,
         ("", Down) => NodeRole.Down,
         ("", "paused") => NodeRole.Paused,

@@ -48,6 +48,10 @@ public enum ReplicaGapKind
     /// <summary>The node is configured to stay behind, so it is expected to differ.</summary>
     [JsonStringEnumMemberName("delayed")]
     Delayed,
+
+    /// <summary>The node is a former primary that is read-only, and does not follow its successor.</summary>
+    [JsonStringEnumMemberName("detached")]
+    Detached,
 }
 
 /// <summary>A node that was partly or entirely excluded from the replica comparison.</summary>
@@ -60,6 +64,7 @@ public sealed record ReplicaGap(string Node, ReplicaGapKind Kind, long Keys = 0)
         ReplicaGapKind.NoMember => $"{Node} is not a member",
         ReplicaGapKind.CatchingUp => $"{Node} is still catching up",
         ReplicaGapKind.Delayed => $"{Node} is delayed on purpose",
+        ReplicaGapKind.Detached => $"{Node} does not follow the primary",
         _ => Invariant($"{Node} did not respond for {Keys:N0} of the keys"),
     };
 }

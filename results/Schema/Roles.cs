@@ -18,6 +18,9 @@ public sealed record RoleSpan(string Node, NodeRole Role, long FirstNs, long Las
 
     /// <summary>True if the span is no evidence against what the node said before.</summary>
     public bool IsSilent => Role is NodeRole.Unknown or NodeRole.Paused;
+
+    /// <summary>True if the node holds data, and said that it is no primary.</summary>
+    public bool IsDenial => Role is NodeRole.Replica or NodeRole.Fenced;
 }
 
 /// <summary>A row of <c>roles.csv</c>. See <see cref="RoleSpan"/>.</summary>
@@ -83,9 +86,12 @@ public enum Leadership
 public sealed record FinalState(
     Leadership Leadership, IReadOnlyList<string> Primaries, IReadOnlyList<string> Down, IReadOnlyList<string> Silent)
 {
+    /// <summary>The former primaries that are read-only, and do not follow their successor.</summary>
+    public IReadOnlyList<string> Detached { get => field ?? []; init; }
+
     [JsonIgnore]
-    public bool NeedsAttention =>
-        Leadership is Leadership.NoPrimary or Leadership.TooManyPrimaries || Down.Count > 0 || Silent.Count > 0;
+    public bool NeedsAttention => Leadership is Leadership.NoPrimary or Leadership.TooManyPrimaries
+        || Down.Count > 0 || Silent.Count > 0 || Detached.Count > 0;
 }
 
 internal sealed class LeadershipConverter()

@@ -2,6 +2,7 @@ using Testbed.Checker;
 using Testbed.Clients;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
+using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Options.Parts;
 using Testbed.Results;
 
@@ -63,6 +64,10 @@ internal sealed record StoreFacts : StoreSetup
     public bool KeepsConnection { get; init; }
 
     public bool HasSideWrites => FreshAddresses.Count > 0 || KeepsConnection;
+
+    /// <summary>Returns the user's name for a node's id. Any other name stays as it is.</summary>
+    public string Shown(string name) => Enumerable.Range(0, Nodes)
+        .Where(node => LinkPlan.NodeName(node) == name).Select(NameOf).FirstOrDefault() ?? name;
 
     /// <summary>The lines that say which nodes and defaults were found. They are shown before the run, too.</summary>
     public IReadOnlyList<string> NodeNotes { get; init; } = [];

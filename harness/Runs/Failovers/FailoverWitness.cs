@@ -59,9 +59,8 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
     public Failover WithUnasked(Failover round) =>
         FailoverAnalysis.WithUnasked(round, roles.Timeline, roles.NowNanos, store.RoleRules().HidesMembers);
 
-    /// <summary>Returns the user's name for a node's id. Any other name stays as it is.</summary>
-    public string Shown(string name) => Enumerable.Range(0, store.Nodes)
-        .Where(node => LinkPlan.NodeName(node) == name).Select(store.NameOf).FirstOrDefault() ?? name;
+    /// <inheritdoc cref="StoreFacts.Shown"/>
+    public string Shown(string name) => store.Shown(name);
 
     /// <summary>Notes the state before a failover. Returns why none can begin yet, or null.</summary>
     public async Task<string?> RememberAsync(CancellationToken cancel)
@@ -154,6 +153,11 @@ internal sealed class FailoverWitness(StoreFacts store, ICluster cluster, RoleWa
         if (_usualClaimants > 0 && rivals.Count > _usualClaimants)
         {
             return $"{string.Join(" and ", rivals.Select(Shown))} each say that they are the primary";
+        }
+
+        if (!_seesOnlyAddresses && roles.Timeline.Nodes.FirstOrDefault(roles.Timeline.IsDetached) is { } detached)
+        {
+            return $"{Shown(detached)} has not become a replica";
         }
 
         if (_replicas is not > 0)

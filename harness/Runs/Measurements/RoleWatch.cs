@@ -16,7 +16,7 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
     private readonly RoleLog _log = new();
     private readonly Lock _lock = new();
 
-    /// <summary>Each node's last answer as a primary or a replica.</summary>
+    /// <summary>Each node's last answer that named a role with data.</summary>
     private readonly RoleObservation?[] _answers = new RoleObservation?[cluster.Count];
 
     /// <summary>The time on the timeline's clock.</summary>
@@ -38,7 +38,7 @@ internal sealed class RoleWatch(ICluster cluster, RunClock clock)
     {
         lock (_lock)
         {
-            if (seen.Role is NodeRole.Primary or NodeRole.Replica)
+            if (seen.Role is NodeRole.Primary or NodeRole.Replica or NodeRole.Fenced)
             {
                 _answers[node] = seen;
             }

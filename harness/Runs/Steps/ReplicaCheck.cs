@@ -64,7 +64,7 @@ internal static class ReplicaCheck
     /// <param name="hasSilentReplicas">True if an earlier run showed that followers refuse reads.</param>
     public static async Task<ReplicaComparison> RunAsync(
         StoreFacts store, FaultSettings faults, bool hasSilentReplicas, ICluster cluster, LoadSource load,
-        RunClock clock, CancellationToken cancel)
+        RoleTimeline roles, RunClock clock, CancellationToken cancel)
     {
         var system = store.System;
         var holders = store.Containers?.Nodes.Count(node => !node.IsArbiter) ?? cluster.Count;
@@ -77,6 +77,11 @@ internal static class ReplicaCheck
         if (holders - store.Delayed.Count < 2)
         {
             return ReplicaComparison.NotCompared("all replicas are delayed on purpose");
+        }
+
+        if (holders - store.Delayed.Count - roles.Nodes.Count(roles.IsDetached) < 2)
+        {
+            return ReplicaComparison.NotCompared("no node follows the new primary");
         }
 
         var addresses = store.Containers is null ? cluster.NodeAddresses : [.. cluster.NodeAddresses.Take(holders)];
@@ -106,6 +111,7 @@ internal static class ReplicaCheck
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
         var gaps = all.ConvertAll(node => store.Delayed.ContainsKey(node) ? ReplicaGapKind.Delayed
+            : roles.IsDetached(LinkPlan.NodeName(node)) ? ReplicaGapKind.Detached
             : GapOf(samples[node], statuses.ElementAtOrDefault(node), leader?.IsMember(node)));
         var settle = !faults.AreAsked && faults.UpgradeTo is null ? SettleNanos : SettleAfterFaultsNanos;
         settle = Math.Max(settle, store.Promises.MaxStalenessNanos ?? 0);

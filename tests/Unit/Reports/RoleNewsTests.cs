@@ -68,6 +68,16 @@ public sealed class RoleNewsTests
     }
 
     [Fact]
+    public void A_read_only_old_primary_is_named_as_one()
+    {
+        var state = new FinalState(Leadership.Normal, ["n1"], [], []) { Detached = ["n0"] };
+
+        var news = Assert.Single(RoleNews.Of(new Findings(Run(summary => summary with { FinalState = state }))));
+
+        Assert.Equal("The old primary db0 is read-only, and does not follow the new one", news.Text);
+    }
+
+    [Fact]
     public void A_store_that_is_left_as_it_was_is_no_news() => Assert.Empty(RoleNews.Of(new Findings(
         Run(summary => summary with { FinalState = new(Leadership.Normal, ["n1"], [], []) }))));
 

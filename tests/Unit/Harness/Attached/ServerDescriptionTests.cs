@@ -33,6 +33,30 @@ public sealed class ServerDescriptionTests
     }
 
     [Theory]
+    [InlineData("postgres", "false\tdb\t5432\t1\t9", "", null, NodeRole.Primary)]
+    [InlineData("postgres", "fenced\tdb\t5432\t1\t9", "", null, NodeRole.Fenced)]
+    [InlineData("postgres", "true\tdb\t5432\t1\t9", "", null, NodeRole.Replica)]
+    [InlineData("mysql", "db\t3306\t1\t0", "Slaves_running\t0", null, NodeRole.Primary)]
+    [InlineData("mysql", "db\t3306\t1\t1", "Slaves_running\t0", null, NodeRole.Fenced)]
+    [InlineData("mysql", "db\t3306\t1\t1", "Slaves_running\t1", null, NodeRole.Replica)]
+    [InlineData("mysql", "db\t3306\t1\t1", "innodb_read_only\tOFF", "", NodeRole.Fenced)]
+    [InlineData("mysql", "db\t3306\t1\t1", "innodb_read_only\tOFF", null, NodeRole.Replica)]
+    [InlineData("mysql", "db\t3306\t1\t1", "innodb_read_only\tON", "", NodeRole.Replica)]
+    public async Task A_server_is_fenced_only_if_it_is_known_to_be_read_only_and_to_follow_nobody(
+        string scheme, string self, string variables, string? source, NodeRole role)
+    {
+        var container = new RecordedContainer("db", "", [], [])
+        {
+            Answers = new() { ["Self"] = self, ["Timeline"] = "1", ["Variables"] = variables, ["Source"] = source },
+        };
+        var known = KnownServer.All.Single(each => each.Scheme.Name == scheme);
+
+        var server = await container.DescribeAsync(known, container.Login, Detail.Role);
+
+        Assert.Equal(role, server.Observation.Role);
+    }
+
+    [Theory]
     [InlineData("old\t3306\t1\t0", 2, "/var/lib/mysql/", nameof(Succession.None))]
     [InlineData("new\t3306\t1\t0", 2, "/var/lib/mysql/", nameof(Succession.None))]
     [InlineData("new\t3306\t1\t0", 900, "/var/lib/mysql/", nameof(Succession.Certain))]

@@ -4,7 +4,7 @@ namespace Testbed.Tests.Unit.Results;
 
 /// <summary>
 /// Builds timelines from text: a word for each second, with a letter for each node. The letters are P (primary),
-/// r (replica), s (starting), d (down), z (paused) and - (no answer). A digit is a primary of that term.
+/// r (replica), f (fenced), s (starting), d (down), z (paused) and - (no answer). A digit is a primary of that term.
 /// </summary>
 internal static class RoleSketch
 {
@@ -41,7 +41,7 @@ internal static class RoleSketch
     private static NodeRow Row(long nanos, string node, char letter)
     {
         var state = letter switch { 'd' => "down", 'z' => "paused", '-' => "unknown", _ => "up" };
-        var role = letter switch { 'P' or (>= '0' and <= '9') => "leader", 'r' => "follower", 's' => "starting", _ => "" };
+        var role = letter switch { 'P' or (>= '0' and <= '9') => "leader", 'r' => "follower", 'f' => "fenced", 's' => "starting", _ => "" };
         var row = new NodeRow(
             nanos, node, state, null, null, null, null, null, null, null, null, null, null, null, null, null, role);
         return char.IsAsciiDigit(letter) ? row with { Seen = row.Seen with { Term = letter - '0' } } : row;

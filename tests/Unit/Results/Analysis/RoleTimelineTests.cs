@@ -14,6 +14,7 @@ public sealed class RoleTimelineTests
     [InlineData("Prr zrr", "n0")]
     [InlineData("Prr drr", "")]
     [InlineData("Prr rrr", "")]
+    [InlineData("Prr frr", "")]
     [InlineData("Prr -Pr", "n1")]
     [InlineData("Prr PPr", "n1")]
     [InlineData("Prr dPr sPr PPr", "n1")]
@@ -103,6 +104,12 @@ public sealed class RoleTimelineTests
 
     [Theory]
     [InlineData("Pr dP rP", true, "Normal")]
+    [InlineData("Pr fr fP", false, "Normal detached n0")]
+    [InlineData("Pr dP fP", true, "Normal detached n0")]
+    [InlineData("Pr fP rP", true, "Normal")]
+    [InlineData("Pr fP rP fP", true, "Normal")]
+    [InlineData("Pf Pf", true, "Normal")]
+    [InlineData("Pr fr", true, "NoPrimary")]
     [InlineData("Pr dP PP", true, "TooManyPrimaries")]
     [InlineData("Pr dP PP", false, "Unknown")]
     [InlineData("Pr dr rr", true, "NoPrimary")]
@@ -124,6 +131,7 @@ public sealed class RoleTimelineTests
         var state = FinalStates.Of(Timeline(sketch), rules, [.. samples[0]], [.. samples[^1]]);
 
         var nodes = state.Down.Select(node => " down " + node).Concat(state.Silent.Select(node => " silent " + node));
+        nodes = nodes.Concat(state.Detached.Select(node => " detached " + node));
         Assert.Equal(expected, state.Leadership + string.Concat(nodes));
     }
 }
