@@ -19,7 +19,6 @@ internal sealed class LoadGenerator
 
     // When a pacer sends the operations, the pump loop only needs to detect the end of the phase.
     private static readonly TimeSpan PacedTick = TimeSpan.FromMilliseconds(100);
-    private readonly LoadOptions _options;
     private readonly WorkloadSpec _spec;
     private readonly LoadEngine _engine;
     private readonly StreamPart _stream;
@@ -28,6 +27,7 @@ internal sealed class LoadGenerator
     private readonly int _loadConcurrency;
     private readonly List<LoadedRecord> _firstRecords = [];
     private readonly TaskCompletionSource<long> _started = new(TaskCreationOptions.RunContinuationsAsynchronously);
+    private volatile LoadOptions _options;
     private volatile LoadPhase? _phase;
 
     /// <summary>Creates a generator. It does not take ownership of the client or the sink.</summary>
@@ -103,6 +103,13 @@ internal sealed class LoadGenerator
         var report = await RunPhaseAsync(() => CreateClosedPhase(maxNanos, budget), cancel);
         return report with { CountReached = budget.IsSpent };
     }
+
+    /// <summary>Runs the open loop for a short time before the warm-up.</summary>
+    public Task<LoadReport> TryShapeAsync(long nanos, CancellationToken cancel) =>
+        RunPhaseAsync(() => CreateOpenPhase(nanos), cancel);
+
+    /// <summary>Replaces the rate of an open loop. Call this only between phases.</summary>
+    public void ChangeShape(LoadShape shape) => _options = _options with { Shape = shape };
 
     /// <summary>
     /// Runs the workload for the given time, or until <see cref="LoadOptions.OperationCount"/> operations have started.

@@ -270,7 +270,7 @@ internal sealed class ClusterWatch : IDisposable
             OkPerSecond = live.GoodputPerSecond,
             Ok = live.Ok,
             OfferedPerSecond = PhaseNames.IsShown(live.Phase)
-                ? _run.Load.Shape.RateAt((now - origin + _run.Load.WarmupNanos) ?? 0) : null,
+                ? load.Own.Options.Shape.RateAt((now - origin + _run.Load.WarmupNanos) ?? 0) : null,
             ReadP99Micros = live.ReadP99Us,
             WriteP99Micros = live.WriteP99Us,
             Failures = live.Failures + live.Shed,

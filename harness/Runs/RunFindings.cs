@@ -7,6 +7,7 @@ using Testbed.Harness.Runs.Verdicts;
 using Testbed.Harness.Stores;
 using Testbed.Reports;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;
 
@@ -182,6 +183,12 @@ internal sealed record RunFindings
     public AppMetrics? App { get; init; }
 
     public RoleTimeline Roles { get; init; } = new([]);
+
+    /// <summary>The rate that replaced the planned one before the warm-up, or null.</summary>
+    public LoadShape? LoweredRate { get; init; }
+
+    /// <summary>The outcome of deleting the run's keys, or null if that was not tried.</summary>
+    public string? Deletion { get; init; }
 
     /// <inheritdoc cref="Summary.FinalState"/>
     public FinalState? FinalState { get; init; }

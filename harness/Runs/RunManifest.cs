@@ -67,6 +67,18 @@ internal static class RunManifest
         };
     }
 
+    /// <summary>Records the rate that a run has used in place of its planned default.</summary>
+    public static Manifest WithRate(Manifest planned, LoadShape rate)
+    {
+        var text = RateText.Write(rate);
+        return planned with
+        {
+            OfferedRate = rate.Mean,
+            Options = new Dictionary<string, string>(planned.Options) { ["rate"] = text },
+            Setup = new Dictionary<string, string>(planned.Setup!) { [Flags.Rate.Name] = text },
+        };
+    }
+
     /// <summary>
     /// Serializes the spec with its seed and absolute paths, so that the run can be repeated from any directory.
     /// </summary>

@@ -313,6 +313,7 @@ internal sealed class RunPhases(
     private async Task<long?> AwaitStartAsync(CancellationToken cancel)
     {
         await load.OpenForMeasuringAsync(cancel);
+        await FitRateAsync(cancel);
         if (watch.Faults.AreIn(FaultPhase.Measured))
         {
             FaultWarmUp.Run(load, run.Schedule);
@@ -334,6 +335,17 @@ internal sealed class RunPhases(
         await (watch.Slices?.JoinAsync() ?? Task.CompletedTask);
         await (run.Context.SideBySide?.JoinAsync() ?? Task.CompletedTask);
         return await load.AgreeAsync(cancel);
+    }
+
+    private async Task FitRateAsync(CancellationToken cancel)
+    {
+        var trial = new RateTrial(load, watch.Cpu, _clock, run.Load.TimeoutNanos);
+        if (RateTrial.IsNeeded(run) && await trial.MakeAsync(cancel) is { } note)
+        {
+            view.Note(note);
+            Note(note);
+            Found = Found with { LoweredRate = load.Own.Options.Shape };
+        }
     }
 
     /// <summary>Runs the warm-up and the measurement with their faults. Returns false if the run must stop.</summary>

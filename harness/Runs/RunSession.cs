@@ -36,6 +36,11 @@ internal sealed class RunSession(
         var outages = new OutageWatch(run.Load, run.Context.Argv is not null, recording, view);
         await using var app = run.App is null ? null : new AppWatch(run, run.App, clock, view);
         var found = await DriveAsync(recording, outages, app, interruption);
+        if (found.LoweredRate is { } rate)
+        {
+            _disk.Try(() => directory.Write(RunManifest.WithRate(directory.ReadManifest(), rate)));
+        }
+
         var metrics = recording.Finish();
         found = WithKeptOutages(WithFreshOutages(found, metrics), metrics);
         found = app?.AddTo(found, metrics.Outages, metrics.ProxyPauses) ?? found;

@@ -13,6 +13,11 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
     /// <summary>CPU counters have a resolution of 10 ms, so a shorter window would show rounding errors.</summary>
     private const long MinWindowNanos = 200_000_000;
 
+    private const double SaturatedShare = 0.9;
+
+    /// <summary>A run that uses fewer CPUs than this cannot relieve the machine.</summary>
+    private const double MinOwnCpus = 0.05;
+
     private readonly Lock _lock = new();
     private readonly List<CpuRow> _rows = [];
     private Timed? _last;
@@ -25,6 +30,17 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
     public void End() => _end = ReadOwnShare();
 
     public void Sample() => Read();
+
+    /// <summary>Returns true if the machine has had no spare CPU time since then, partly because of the run.</summary>
+    public bool WasSaturatedSince(long fromNanos)
+    {
+        lock (_lock)
+        {
+            var rows = _rows.FindAll(row => row.TNs > fromNanos);
+            var busyShare = rows.Average(row => (row.RunCpus + row.OtherCpus + row.StolenCpus) / row.Cpus);
+            return busyShare >= SaturatedShare && rows.Average(row => row.RunCpus) >= MinOwnCpus;
+        }
+    }
 
     /// <summary>Returns the ids of the harness's current child processes that are not part of the cluster.</summary>
     public IReadOnlyList<int> OtherProcesses() => Read().Cpu.OtherProcesses;
