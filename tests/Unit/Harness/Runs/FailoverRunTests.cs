@@ -23,6 +23,7 @@ public sealed class FailoverRunTests : IDisposable
 
     private readonly VirtualClock _time = new();
     private readonly ScratchDirectory _results = new();
+    private readonly EventView _view = new();
     private readonly FakeHost _host;
     private readonly MemoryStore _store;
     private TimeSpan _election = TimeSpan.FromSeconds(2);
@@ -648,6 +649,19 @@ public sealed class FailoverRunTests : IDisposable
         Assert.EndsWith("running redis-cli -a {env:TESTBED_PASSWORD} failover\nstopped\n", File.ReadAllText(log), StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData(18, false, "the trigger failed with exit code 18; it printed 'refused'")]
+    [InlineData(-1, true, "the trigger did not finish within")]
+    public void A_failed_trigger_is_reported_once_and_as_soon_as_it_ends(int code, bool isStopped, string words)
+    {
+        _shell = (_, _) => Task.FromResult(new ProgramResult(code, "refused", "") { IsStopped = isStopped });
+
+        Run("--trigger=switch");
+
+        var told = Assert.Single(_view.Events, each => each.Text.StartsWith(words, StringComparison.Ordinal));
+        Assert.InRange(told.Seconds - _view.Events[0].Seconds, 0, 0.1);
+    }
+
     [Fact]
     public void A_trigger_replaces_the_kill()
     {
@@ -746,13 +760,15 @@ public sealed class FailoverRunTests : IDisposable
             Time = _time, Shell = (command, _, stop) => _shell(command, stop),
         };
         var request = RunResolver.Resolve(spec, context).WithoutReport();
-        var run = _time.Run(() => RunExecutor.MakeAsync(request, new SilentView(), _ => _host, CancellationToken.None));
+        var run = _time.Run(() => RunExecutor.MakeAsync(request, _view, _ => _host, CancellationToken.None));
         TestContext.Current.TestOutputHelper?.WriteLine(run.Text);
         return run;
     }
 
-    private sealed class SilentView : IRunView
+    private sealed class EventView : IRunView
     {
+        public List<(double Seconds, string Text)> Events { get; } = [];
+
         public int Width => TableLayout.Unlimited;
 
         public void Phase(string name)
@@ -763,9 +779,7 @@ public sealed class FailoverRunTests : IDisposable
         {
         }
 
-        public void FaultEvent(double seconds, string text)
-        {
-        }
+        public void FaultEvent(double seconds, string text) => Events.Add((seconds, text));
 
         public void Note(string text)
         {
