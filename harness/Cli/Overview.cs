@@ -6,7 +6,7 @@ internal static class Overview
     public static IReadOnlyList<string> Examples { get; } =
     [
         "harness run --system ecc --workload b --kill 2",
-        "harness run --nodes postgres://user@host/db --clean-up",
+        "harness run --nodes postgres://user@host/db",
         "harness failover --compose shop",
         "harness run --system raft --rate 1000..20000 --duration 60s",
         "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",

@@ -186,7 +186,8 @@ internal static class Flags
         "Uses the records that 'harness load' put into a running store, instead of loading new ones.");
 
     public static readonly Flag<bool> CleanUp = Add(OfWorkload, "--clean-up", Forms.Switch,
-        "Deletes the run's records afterwards if the store keeps running, as with --cluster attach.");
+        "Deletes the run's keys from a store that keeps running, which is the default. --clean-up false keeps them.",
+        value: true);
 
     public static readonly Flag<bool> AllowEvictions = Add(OfWorkload, "--allow-evictions", Forms.Switch,
         "Lets an attached store evict keys, including those of other applications. The workload cache needs it there.");

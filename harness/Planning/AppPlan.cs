@@ -107,7 +107,7 @@ internal sealed record AppPlan(AppScript Script, Func<HttpMessageHandler> Connec
         var rate = Rate ?? AppLog.RequestsPerSecond;
         var count = Units.Count((long)((load.WarmupNanos + load.DurationNanos) / 1e9 * rate));
         var total = load.UntilInterrupted ? "until Ctrl-C" : $"about {count} in all, and more while the run waits";
-        var harm = Script.OnlyReads ? "" : "; --clean-up cannot delete what they create";
+        var harm = Script.OnlyReads ? "" : "; the run cannot delete what they create";
         foreach (var request in Script.Preparations)
         {
             yield return $"{Script.Describe(request)} is sent once, and its cookies and values are kept";

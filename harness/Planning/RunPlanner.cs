@@ -87,11 +87,6 @@ internal static class RunPlanner
         run = run.Noting(ArbiterRate.Warning(run.Load, throttle)).With(ArbiterRate.Lowered(run.Load, throttle));
         run = WithFreshWrites(run, WorkloadOf(run.Data, dataSet));
         run = FitToDistance(run);
-        if (stored is not null && dataSet is null && run.System.Client.CanDelete)
-        {
-            run = run.Deriving(Flags.CleanUp, true);
-        }
-
         var counted = WithOperationCount(run.Request);
         var workload = WorkloadOf(counted.Data, dataSet);
         var schedule = run.Request.CompileFaults(run.Store);
@@ -202,7 +197,7 @@ internal static class RunPlanner
 
         if (run is { Data.CleansUp: true, Store.MayHoldOthersKeys: true, System.Client.CanDelete: false })
         {
-            notes.Add($"--clean-up has no effect because the {run.System.Name} client does not support deletes; "
+            notes.Add($"the run's keys will stay in the store, because the {run.System.Name} client does not support deletes; "
                 + "add client.delete to the store description");
         }
 

@@ -13,7 +13,9 @@ namespace Testbed.Harness.Runs;
 internal static class DataSetExecutor
 {
     /// <summary>Creates the data set that the options name, or loads the records that it still lacks.</summary>
-    public static async Task<DataSet> LoadAsync(RunRequest options, IRunView view, CancellationToken cancel)
+    /// <param name="created">Is called before the first record is written.</param>
+    public static async Task<DataSet> LoadAsync(
+        RunRequest options, IRunView view, CancellationToken cancel, Action<DataSet>? created = null)
     {
         var run = await RunPlanner.SurveyAsync(options, cancel);
         await using var store = await run.ConnectToDataSetAsync(cancel);
@@ -41,6 +43,7 @@ internal static class DataSetExecutor
 
         var set = await store.CreateAsync(DataSet.Empty(workload), cancel);
         DataSetRules.RequireNotRemoved(store.Name, set);
+        created?.Invoke(set);
         workload = DataSetRules.Fit(run.Data, set);
         UsageException.ThrowIf(
             workload.RecordCount != set.Records, DataSetRules.OtherCount(run.Data, set, workload), Flags.Records);

@@ -67,6 +67,18 @@ internal sealed class RunPhases(
 
     public async Task RunAsync(CancellationToken cancel)
     {
+        try
+        {
+            await RunWatchedAsync(cancel);
+        }
+        finally
+        {
+            await CleanUpAsync();
+        }
+    }
+
+    private async Task RunWatchedAsync(CancellationToken cancel)
+    {
         Found = Found with
         {
             GarbageCollected = await cluster.CollectGarbageAsync(cancel),
@@ -94,7 +106,6 @@ internal sealed class RunPhases(
                 DurabilityDoubt = cluster.Syncs?.Doubt, Reordering = cluster.Syncs?.Reordering,
                 Footprint = _footprint.Found, Neighbours = cluster.NeighbourEvents(_clock.NowNanos),
             };
-            await CleanUpAsync();
         }
     }
 
@@ -640,7 +651,14 @@ internal sealed class RunPhases(
 
         var cleanUp = new CleanUp(load, _clock, run.Load.TimeoutNanos);
         var cleansUp = run.Data.CleansUp || Found.Causes.Any(cause => cause.Kind == CauseKind.StoreFull);
-        Note(cleansUp ? await cleanUp.DeleteAsync(run.Data.CleansUp) : cleanUp.Left);
+        if (!cleansUp || !run.System.Client.CanDelete)
+        {
+            Note(cleanUp.Left);
+            return;
+        }
+
+        view.Detail("deleting the run's keys");
+        Found = Found with { Deletion = await cleanUp.DeleteAsync(run.Data.CleansUp) };
     }
 
     private void Note(string text) => Found = Found with { Notes = [.. Found.Notes, text] };

@@ -8,6 +8,7 @@ using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Measurements;
+using Testbed.Harness.Runs.Steps;
 using Testbed.Harness.Runs.Verdicts;
 using Testbed.Reports;
 using Testbed.Results;
@@ -66,6 +67,7 @@ internal sealed class RunSession(
             LinkProxy = run.Network is not null
                 || (run.Place.Containers is null && run.Schedule.Faults.Any(fault => fault.Kind.NeedsLinkProxy)),
         }, metrics.Corrupt);
+        found = CleanUp.AddNote(found, run.Store.Shown);
         var summary = new RunSummary(run.Store, run.Place, run.Load, run.Faults)
         {
             Adjustments = run.Adjustments,

@@ -24,9 +24,8 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
     /// <summary>Says how the runs get their records. Returns nothing if the series loads no running store.</summary>
     public static IEnumerable<string> Plan(IReadOnlyList<RunRequest> runs) => runs.Where(NeedsRecords)
         .Select(run => WhyNotShared(run, runs) is { } why
-            ? $"each run loads records of its own{(run.System.Client.CanDelete ? " and deletes them" : "")}, because {why}"
-            : "the records are loaded once, and " + (run.Data.CleansUp ? "removed at the end"
-                : "stay in the store as a data set; --clean-up removes them at the end"))
+            ? $"each run loads records of its own{(Removes(run) ? " and deletes them" : "")}, because {why}"
+            : "the records are loaded once, and " + (Removes(run) ? "removed at the end" : "stay in the store as a data set"))
         .Distinct();
 
     public async Task LoadAsync()
@@ -43,8 +42,11 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
                 string.Join(',', run.Store.AttachTo), string.Join(',', run.Store.ClientSettings)));
         foreach (var run in loads)
         {
-            var set = await DataSetExecutor.LoadAsync(run, series.View, series.Cancel);
-            if (_loaded.TryAdd(set.Prefix, run))
+            // The data set is noted before its records, so that an interrupted load is removed too.
+            var isNew = false;
+            var set = await DataSetExecutor.LoadAsync(
+                run, series.View, series.Cancel, created => isNew = _loaded.TryAdd(created.Prefix, run));
+            if (isNew)
             {
                 series.View.Note($"{run.System.Name}: {set.LoadText}");
             }
@@ -57,14 +59,9 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
     /// </summary>
     public RunRequest Supply(RunRequest run)
     {
-        if (!NeedsRecords(run))
+        if (!NeedsRecords(run) || WhyNotShared(run, runs) is not null)
         {
             return run;
-        }
-
-        if (WhyNotShared(run, runs) is not null)
-        {
-            return run.System.Client.CanDelete ? run.With(run.Spec.Derive(Flags.CleanUp, true)) : run;
         }
 
         var workload = WorkloadOf(run);
@@ -83,8 +80,8 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
     public ValueTask DisposeAsync() => new(CleanUpAsync());
 
     /// <summary>
-    /// Removes the data sets if the user asked for that, even after an interruption. Call this before the report,
-    /// after which a terminal shows no more notes.
+    /// Removes the data sets unless the user keeps them, even after an interruption. Call this before the
+    /// report, after which a terminal shows no more notes.
     /// </summary>
     public async Task CleanUpAsync()
     {
@@ -103,6 +100,8 @@ internal sealed class SeriesRecords(IReadOnlyList<RunRequest> runs, RunSeries se
 
         _loaded.Clear();
     }
+
+    private static bool Removes(RunRequest run) => run.Data.CleansUp && run.System.Client.CanDelete;
 
     private static bool NeedsRecords(RunRequest run) => run is { Place.Kind: ClusterKind.Attach, Data.DataSet: null };
 

@@ -26,7 +26,7 @@ internal static class CompareCommand
             "Compares existing runs, or benchmarks the given stores and compares the results. Prints a table and writes an HTML report.",
             "harness compare --systems raft,ecc --workload b --kill 2",
             "harness compare --systems raft,ecc --workload a,b --kill 2 --cluster docker",
-            "harness compare --nodes redis://localhost --clean-up --vary rate=1000,2000",
+            "harness compare --nodes redis://localhost --vary rate=1000,2000",
             "harness compare old-runs new-runs",
             "harness compare --systems raft,ecc --vary value-size=128,16KiB --vary workload=a,b",
             "harness compare --side raft --side \"ecc code=5,1\" --vary kill=0,1,2",

@@ -43,7 +43,7 @@ internal static class DoctorCommand
         .With(
         [
             Flags.Strategy with { Help = "The store to test: a name, or the path of a store description.", Default = null! },
-            .. OfStore, Flags.Cluster, Flags.Context, Flags.Namespace, Flags.Results,
+            .. OfStore, Flags.CleanUp, Flags.Cluster, Flags.Context, Flags.Namespace, Flags.Results,
         ])
         .Does(context, async (spec, parse, cancel) =>
         {

@@ -4,10 +4,10 @@ using Testbed.Harness.Options;
 
 namespace Testbed.Harness.Cli.Commands;
 
-/// <summary>The short way to test a failover: <c>run</c> with two other defaults, and a short help.</summary>
+/// <summary>The short way to test a failover: <c>run</c> with three failovers, and a short help.</summary>
 internal static class FailoverCommand
 {
-    private static readonly RunSpec s_defaults = RunSpec.Empty.With(Flags.Failovers, 3).With(Flags.CleanUp, true);
+    private static readonly RunSpec s_defaults = RunSpec.Empty.With(Flags.Failovers, 3);
 
     private static readonly Flag[] s_stores =
         [Flags.Compose, Flags.Service, Flags.Containers, Flags.Nodes, Flags.Strategy];

@@ -16,7 +16,7 @@ internal static class RunCommand
             "Runs a workload, with or without faults, and checks every answer. Starts a cluster or attaches to a "
                 + "running store, and writes the results to a directory.",
             "harness run --system ecc --workload b --kill 2",
-            "harness run --nodes postgres://user@host/db --clean-up",
+            "harness run --nodes postgres://user@host/db",
             "harness run --system raft --fault \"pause:primary@10s for 5s\"",
             "harness run --system raft --rate 1000..20000 --duration 60s",
             "harness run --system raft --sites \"n0,n1|n2,n3|n4\" --round-trip 60ms --rate 200",
@@ -28,7 +28,7 @@ internal static class RunCommand
             [
                 ("--system NAME|FILE", "Store to start; see 'harness systems'."),
                 ("--nodes N|URL", "Nodes to start, or the URL of your database."),
-                ("--clean-up", "Deletes the run's records from your database."),
+                ("--clean-up false", "Keeps the run's keys in your database."),
                 ("--compose PROJECT", "Tests your database in Compose; in Pods, --service."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
                 ("--rate N|A..B|max", "Operations per second: fixed, a ramp, or the most."),

@@ -45,8 +45,7 @@ internal static class DataSetRules
             return null;
         }
 
-        return $"workload {workload.Name} {why}, so it runs beside data set '{data.DataSet}' on keys of its own"
-            + (data.CleansUp ? ", with --clean-up" : "");
+        return $"workload {workload.Name} {why}, so it runs beside data set '{data.DataSet}' on keys of its own";
     }
 
     /// <summary>Checks the rule that needs no connection to the store.</summary>

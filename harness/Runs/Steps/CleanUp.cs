@@ -4,6 +4,7 @@ using Testbed.Clients;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;
 
@@ -26,13 +27,25 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     private delegate Task<string?> KeyStep(byte[] key);
 
     /// <summary>The message shown when the run leaves its records in the store.</summary>
-    public string Left =>
-        $"the run leaves {Count} with {Prefix} in the store; use --clean-up to delete a run's keys when it ends";
+    public string Left => $"the run leaves {Count} with {Prefix} in the store";
 
     /// <summary>An upper bound, because a write may have failed, and the workload may have deleted a key.</summary>
     private string Count => $"at most {Units.Count(load.Own.WrittenKeyCount, "key")}";
 
     private string Prefix => $"the prefix '{load.Own.Spec.KeyPrefix}'";
+
+    /// <summary>Notes the outcome of the deletion, and the nodes that it may have missed. Needs the check.</summary>
+    public static RunFindings AddNote(RunFindings found, Func<string, string> nameOf)
+    {
+        if (found.Deletion is not { } note)
+        {
+            return found;
+        }
+
+        var missed = string.Join(" and ", NodesApart(found).Select(nameOf).Distinct());
+        note += missed.Length == 0 ? "" : $"; some may remain on {missed}, which the deletes may not reach";
+        return found with { Notes = [.. found.Notes, note] };
+    }
 
     /// <summary>
     /// Deletes each key that the run tried to write, by exact name, so that no other key is affected. The deletes are
@@ -51,6 +64,26 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
         return await ForAllKeysAsync(DeleteKeyAsync)
             ?? await ForAllKeysAsync(ConfirmAbsenceAsync)
             ?? done;
+    }
+
+    /// <summary>Returns the nodes that may hold keys which the primary lacks, or may not follow its deletes.</summary>
+    private static IEnumerable<string> NodesApart(RunFindings found)
+    {
+        var state = found.FinalState ?? new FinalState(Leadership.Unknown, [], [], []);
+        var rivals = state.Leadership == Leadership.TooManyPrimaries ? state.Primaries : [];
+        var differing = found.Replicas is { State: ReplicaState.Differ } replicas ? replicas.Differences : [];
+
+        // Without a comparison, only the rounds show whether an old primary follows, and whether it took lost writes.
+        var deposed =
+            from round in found.Failovers
+            where found.Replicas is null or { State: ReplicaState.NotCompared }
+            where round.Successor is not null && (round.RejoinedNs is null || found.Check!.Losses.Count > 0)
+            select round.Primary;
+        return
+        [
+            .. state.Detached, .. state.Down, .. state.Silent, .. rivals, .. differing.Select(each => each.Node),
+            .. deposed.Except(state.Primaries),
+        ];
     }
 
     /// <summary>Deletes many keys with each round trip. Returns false at the first failure.</summary>

@@ -22,6 +22,11 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProv
     // Use a unique prefix, since the store may already hold data.
     private readonly byte[] _prefix = [.. "doctor-"u8, .. Guid.NewGuid().ToString("N")[..8].Select(c => (byte)c)];
 
+    private readonly SortedSet<char> _names = [];
+    private bool _hasSucceeded;
+
+    public string Prefix => Encoding.ASCII.GetString(_prefix);
+
     /// <summary>True if the last request failed with an error rather than returning a result.</summary>
     public bool WasRefused { get; private set; }
 
@@ -83,6 +88,25 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProv
         ?? await ExpectAsync(client.DeleteAsync(Key(name), Timeout), Outcome.Ok)
         ?? await HoldsAsync(name, null);
 
+    /// <summary>Deletes every key that a request has named, even after cancellation.</summary>
+    public async Task<string?> DeleteAllAsync()
+    {
+        foreach (var name in _names.ToList())
+        {
+            var result = await time.PollAsync(Pause, Timeout, CancellationToken.None).UntilAsync(
+                () => client.DeleteAsync(Key(name), Timeout), each => IsDone(each) || !_hasSucceeded);
+            if (!IsDone(result))
+            {
+                // A store that has refused every request holds no key.
+                return _hasSucceeded ? result.Reason ?? "the store did not answer" : null;
+            }
+        }
+
+        return null;
+
+        static bool IsDone(KvResult result) => result.Outcome is Outcome.Ok or Outcome.NotFound;
+    }
+
     private async Task<string?> WriteAtOnceAsync()
     {
         var writes = Enumerable.Range('A', Writers).Select(name => client.PutAsync(Key((char)name), First, Timeout));
@@ -111,10 +135,20 @@ internal sealed class RequestTrial(IKvClient client, TimeSpan patience, TimeProv
     {
         var result = await request.WaitAsync(cancel);
         LastNode = result.Node;
+        _hasSucceeded |= result.Outcome == Outcome.Ok;
         WasRefused = result.Outcome is Outcome.Failed or Outcome.Unknown;
         return result.Outcome == expected ? null : client.Fault ?? result.Reason
             ?? $"the response was {OutcomeNames.Of(result.Outcome)}, expected {OutcomeNames.Of(expected)}";
     }
 
-    private byte[] Key(char name) => [.. _prefix, (byte)name];
+    private byte[] Key(char name)
+    {
+        // A fault trial writes beside its other requests.
+        lock (_names)
+        {
+            _names.Add(name);
+        }
+
+        return [.. _prefix, (byte)name];
+    }
 }

@@ -24,6 +24,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     private TrialStep _step;
     private int? _node;
     private string? _crash;
+    private bool _hasPassed;
 
     public StoreLimits Limits { get; } = new();
 
@@ -31,7 +32,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     public IReadOnlyList<FaultKind> Faults { get; init; } = FaultKinds.All;
 
     /// <summary>
-    /// True to test only which features the store supports, for <c>harness hunt</c>. The read, restart and clean-up
+    /// True to test only which features the store supports, for <c>harness hunt</c>. The read and restart
     /// checks are skipped, because full runs cover them and save the evidence of any failure.
     /// </summary>
     public bool IsForHunt { get; init; }
@@ -91,45 +92,74 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         await using (var client = Connect(cluster))
         {
             var requests = new RequestTrial(client, Store.Launcher.StartTimeout / 2, request.Time, cancel);
-            await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
-            if (!IsForHunt)
+            try
             {
-                await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "the value is read back, and an unwritten key is absent")
-                    ;
+                await TryRequestsAsync(cluster, requests);
             }
-
-            await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
-                "succeeds on a match, and fails on a mismatch");
-            await (Store.Client.CanScan
-                ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
-                : Skip(TrialStep.Scan, "not supported by this kind of client"));
-            await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards")
-                ;
-            await WriteConcurrentlyAsync(requests);
-            await FindLeaderAsync(cluster);
-
-            // Restart the first and last nodes, which are the most likely to have different roles.
-            foreach (var node in IsStarted && !IsForHunt ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
+            finally
             {
-                await RestartAsync((Cluster)cluster, node, requests);
-            }
-
-            // Test transactions last. A client program that does not support them is marked as failed and cannot be
-            // used again.
-            if (Store.Client.CanTransact && Run.Store.Promises.Isolation is not null)
-            {
-                await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed")
-                    ;
+                await (IsStarted ? Task.CompletedTask : RemoveKeysAsync(requests));
             }
         }
 
-        if (IsForHunt)
+        if (IsStarted && !IsForHunt)
         {
-            return;
+            await RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "all nodes and data were removed");
+        }
+    }
+
+    private async Task TryRequestsAsync(ICluster cluster, RequestTrial requests)
+    {
+        await RequireAsync(TrialStep.Write, () => requests.WriteAsync('a'), "a value is stored");
+        if (!IsForHunt)
+        {
+            await RequireAsync(TrialStep.Read, () => requests.ReadAsync('a'), "the value is read back, and an unwritten key is absent");
         }
 
-        await (IsStarted ? RequireAsync(TrialStep.CleanUp, () => CleanUpAsync((Cluster)cluster), "all nodes and data were removed")
-            : Skip(TrialStep.CleanUp, "no nodes to remove; test keys with the prefix 'doctor-' remain in the store"));
+        await OfferAsync(TrialStep.CompareAndSet, requests, () => requests.CompareAndSetAsync('b'),
+            "succeeds on a match, and fails on a mismatch");
+        await (Store.Client.CanScan
+            ? OfferAsync(TrialStep.Scan, requests, () => requests.ScanAsync('a'), "finds the next key")
+            : Skip(TrialStep.Scan, "not supported by this kind of client"));
+        await OfferAsync(TrialStep.Delete, requests, () => requests.DeleteAsync('c'), "the key is absent afterwards");
+        await WriteConcurrentlyAsync(requests);
+        await FindLeaderAsync(cluster);
+
+        // Restart the first and last nodes, which are the most likely to have different roles.
+        foreach (var node in IsStarted && !IsForHunt ? new[] { cluster.Count - 1, 0 }.Distinct() : [])
+        {
+            await RestartAsync((Cluster)cluster, node, requests);
+        }
+
+        // Test transactions last. A client program that does not support them is marked as failed and cannot be
+        // used again.
+        if (Store.Client.CanTransact && Run.Store.Promises.Isolation is not null)
+        {
+            await OfferAsync(TrialStep.Transaction, requests, () => requests.TransactAsync('e'), "an append is committed");
+        }
+
+        _hasPassed = true;
+    }
+
+    /// <summary>Removes the test keys from a store that keeps running, also after a failed step or Ctrl-C.</summary>
+    private async Task RemoveKeysAsync(RequestTrial requests)
+    {
+        var left = $"test keys with the prefix '{requests.Prefix}' remain in the store";
+        if (!request.Data.CleansUp)
+        {
+            Tell(Severity.Info, left);
+        }
+        else if (await requests.DeleteAllAsync() is { } why)
+        {
+            Tell(Severity.Warn, $"{left}: {Store.Redact(why)}");
+        }
+        else if (_hasPassed && !IsForHunt)
+        {
+            Tell(Severity.Ok, "the test keys were deleted");
+        }
+
+        // The current step stays, since its failure may have yet to be reported.
+        void Tell(Severity severity, string text) => report(new(severity, text) { Step = TrialStep.CleanUp });
     }
 
     private IKvClient Connect(ICluster cluster) =>

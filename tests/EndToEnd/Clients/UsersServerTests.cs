@@ -60,6 +60,47 @@ public sealed class UsersServerTests
         Assert.NotEqual(first, await queries.PollAsync("CLIENT ID", Cancel));
     }
 
+    [Theory]
+    [InlineData($"run --records 20 --rate 50 {Short}")]
+    [InlineData($"compare --vary rate=50,60 --records 20 {Short}")]
+    [InlineData("doctor")]
+    public async Task A_command_leaves_only_the_users_keys_unless_it_is_told_to_keep_its_own(string words)
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", Port, "--save", "");
+        await AwaitAsync("SET theirs 1");
+        using var results = new ResultsDirectory();
+        var command = $"{words} --nodes redis://{_address} --results {results.Root}";
+
+        await ExpectAsync(0, "", command);
+        Assert.Equal("1", await AskAsync("DBSIZE"));
+
+        await ExpectAsync(0, "in the store", command + " --clean-up false");
+        Assert.NotEqual("1", await AskAsync("DBSIZE"));
+    }
+
+    [Fact]
+    public async Task A_comparison_that_is_interrupted_while_it_loads_removes_its_records()
+    {
+        RealStore.Require("redis-server", "redis-server");
+        using var server = new RealStore("redis-server", "--bind", "127.0.0.1", "--port", Port, "--save", "");
+        await AwaitAsync("SET theirs 1");
+        using var results = new ResultsDirectory();
+        await using var harness = HarnessProcess.Start(
+            $"compare --nodes redis://{_address} --vary rate=50,60 --records 2000000 --value-size 32 --results {results.Root}"
+                .Split(' '));
+        var exit = harness.WaitAsync();
+        while (!exit.IsCompleted && (await AskAsync("DBSIZE")).Length < 5)
+        {
+            await Task.Yield();
+        }
+
+        await harness.SignalAsync("INT");
+
+        Assert.True(await exit == 130, harness.Out + harness.Error);
+        Assert.Equal("1", await AskAsync("DBSIZE"));
+    }
+
     [Fact]
     public async Task A_load_deletes_its_records_once_Redis_evicts()
     {

@@ -43,7 +43,7 @@ public sealed class AttachTests : IDisposable
         foreach (var workload in workloads)
         {
             var (exitCode, output, error) =
-                await cluster.RunAsync(results, "--workload", workload, "--seed", "7");
+                await cluster.RunAsync(results, "--workload", workload, "--seed", "7", "--clean-up", "false");
             Assert.True(exitCode == 0, $"{workload}: exit {exitCode}\n{output}\n{error}");
         }
 

@@ -21,7 +21,7 @@ public sealed class RunningSweepTests
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "compare", "--nodes", "redis://:hunter2@" + address, "--vary", "clients=1,4", "--rate", "max",
             "--records", "200", "-p", "operationcount=500", "--warmup", "0s", "--timeout", "10s", "--no-report",
-            "--results", results.Root);
+            "--clean-up", "false", "--results", results.Root);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         var files = Directory.GetFiles(results.Root, "*", SearchOption.AllDirectories);

@@ -9,8 +9,8 @@ public sealed class FailoverCommandTests
     private const string Url = "postgres://app@127.0.0.1/app";
 
     [Theory]
-    [InlineData("--system raft", "--system raft --failovers 3 --clean-up")]
-    [InlineData("--system raft --failovers 1 --clean-up false", "--system raft --failovers 1")]
+    [InlineData("--system raft", "--system raft --failovers 3")]
+    [InlineData("--system raft --failovers 1 --clean-up false", "--system raft --failovers 1 --clean-up false")]
     [InlineData(Url + " --trigger switch --yes", "--nodes " + Url + " --trigger switch --yes --failovers 3 --clean-up")]
     public async Task It_asks_for_the_same_run_as_the_long_command(string words, string longWords)
     {

@@ -105,6 +105,6 @@ public sealed partial class WholeRunTests
     private TestRun AsGuest(bool cleansUp)
     {
         _store.OutlivesRuns = true;
-        return Options with { Spec = Options.Spec.With(Flags.CleanUp, cleansUp), Workload = "set" };
+        return Options with { Spec = cleansUp ? Options.Spec : Options.Spec.With(Flags.CleanUp, false), Workload = "set" };
     }
 }
