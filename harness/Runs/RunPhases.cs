@@ -350,7 +350,7 @@ internal sealed class RunPhases(
 
     private async Task FitRateAsync(CancellationToken cancel)
     {
-        var trial = new RateTrial(load, watch.Cpu, _clock, run.Load.TimeoutNanos);
+        var trial = new RateTrial(load, watch.Cpu, run.Load.TimeoutNanos);
         if (RateTrial.IsNeeded(run) && await trial.MakeAsync(cancel) is { } note)
         {
             view.Note(note);

@@ -15,7 +15,7 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
 
     private const double SaturatedShare = 0.9;
 
-    /// <summary>A run that uses fewer CPUs than this cannot relieve the machine.</summary>
+    /// <summary>A harness that uses fewer CPUs than this cannot relieve the machine.</summary>
     private const double MinOwnCpus = 0.05;
 
     private readonly Lock _lock = new();
@@ -31,15 +31,18 @@ internal sealed class CpuWatch(Func<CpuReading> read, RunClock clock)
 
     public void Sample() => Read();
 
-    /// <summary>Returns true if the machine has had no spare CPU time since then, partly because of the run.</summary>
-    public bool WasSaturatedSince(long fromNanos)
+    /// <summary>Awaits some work. Returns true if the CPUs were saturated meanwhile, in part by the harness.</summary>
+    public async Task<bool> IsSaturatedDuringAsync(Task work)
     {
-        lock (_lock)
-        {
-            var rows = _rows.FindAll(row => row.TNs > fromNanos);
-            var busyShare = rows.Average(row => (row.RunCpus + row.OtherCpus + row.StolenCpus) / row.Cpus);
-            return busyShare >= SaturatedShare && rows.Average(row => row.RunCpus) >= MinOwnCpus;
-        }
+        var before = Read();
+        await work;
+        var after = Read();
+
+        // The CPU time of a running store is unknown, so the harness stands for the run.
+        var row = Between(
+            before.Cpu with { Run = before.Cpu.Generator }, after.Cpu with { Run = after.Cpu.Generator }, after.Nanos,
+            after.WallNanos - before.WallNanos);
+        return row?.RunCpus >= MinOwnCpus && row.RunCpus + row.OtherCpus + row.StolenCpus >= SaturatedShare * row.Cpus;
     }
 
     /// <summary>Returns the ids of the harness's current child processes that are not part of the cluster.</summary>

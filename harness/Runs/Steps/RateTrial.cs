@@ -1,4 +1,3 @@
-using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Reports;
@@ -10,7 +9,7 @@ namespace Testbed.Harness.Runs.Steps;
 /// Tries the default rate of a failover test before its warm-up, and lowers it while it overloads the store or this
 /// machine. An overloaded store fails over more slowly, so the run would measure its own load.
 /// </summary>
-internal sealed class RateTrial(LoadSource load, CpuWatch cpu, RunClock clock, long timeoutNanos)
+internal sealed class RateTrial(LoadSource load, CpuWatch cpu, long timeoutNanos)
 {
     /// <summary>A lower rate could no longer time a short outage.</summary>
     private const double MinRate = 10;
@@ -43,14 +42,14 @@ internal sealed class RateTrial(LoadSource load, CpuWatch cpu, RunClock clock, l
 
     private async Task<string?> WhyOverloadedAsync(CancellationToken cancel)
     {
-        var from = clock.NowNanos;
         var running = load.Own.TryShapeAsync(TrialNanos, cancel);
 
         // The logins of these writers can cost more than the load does.
-        await (load.Side?.RunAsync(running, long.MaxValue, load.Own.Engine.Written) ?? Task.CompletedTask);
+        var beside = load.Side?.RunAsync(running, long.MaxValue, load.Own.Engine.Written) ?? Task.CompletedTask;
+        var isSaturated = await cpu.IsSaturatedDuringAsync(Task.WhenAll(running, beside));
         var report = await running;
         cancel.ThrowIfCancellationRequested();
-        if (cpu.WasSaturatedSince(from))
+        if (isSaturated)
         {
             return "this machine had no CPU time to spare";
         }

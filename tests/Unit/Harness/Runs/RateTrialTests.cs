@@ -62,7 +62,7 @@ public sealed class RateTrialTests : IDisposable
     {
         var used = ownCpus + otherCpus;
         _host.Cpu = () => new CpuReading(
-            ownCpus * Seconds, null, ownCpus * Seconds,
+            ownCpus * Seconds, Proxy: null, Run: null,
             new MachineCpu(Cpus, used * Seconds, 0, (Cpus - used) * Seconds, 0));
 
         Assert.Equal(rate, Run().Run.Manifest.OfferedRate);
