@@ -52,7 +52,7 @@ public sealed class ExternalStoreTests : IDisposable
         ["--label"] = ("l", ""), ["--limit"] = ("failed<1%", ""), ["--limits"] = ("limits", ""),
         ["--max-read-p99"] = ("1s", ""), ["--max-write-p99"] = ("1s", ""), ["--min-goodput"] = ("1", ""),
         ["--sites"] = ("n0|n1|n2", "--nodes 3"), ["--round-trip"] = ("9ms", ""), ["--bandwidth"] = ("1Gbit", ""),
-        ["--side"] = ("etcd", ""), ["--vary"] = ("rate=5,6", ""),
+        ["--clean-up"] = ("false", ""), ["--side"] = ("etcd", ""), ["--vary"] = ("rate=5,6", ""),
         ["--junit"] = ("j.xml", ""), ["--options"] = ("options", ""), ["--plant"] = ("FollowerRead", ""),
         ["--test-lying-node"] = ("1", ""), ["--node-programs"] = ("new,new", ""), ["--repeat"] = ("2", ""),
         ["--fail-on"] = ("goodput<-5%", ""), ["--promises"] = ("converges", ""), ["--tries"] = ("9", ""), ["--budget"] = ("9m", ""),

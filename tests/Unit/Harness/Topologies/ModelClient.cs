@@ -64,9 +64,15 @@ internal sealed class ModelClient : RoutingClient
             return (Read(target, key), null);
         }
 
+        if (call.Kind == RequestKind.Delete)
+        {
+            target.Cluster.Delete(target, key);
+            return (new ClientAnswer(Outcome.Ok), null);
+        }
+
         var (container, port) = _network.Find(_options.Nodes[node]);
         _network.UsedEntrances.Add(FollowsSentinels ? "sentinels" : $"{container.Service}:{port}");
-        target.Cluster.Write(target, key, call.Kind == RequestKind.Delete ? null : call.Value);
+        target.Cluster.Write(target, key, call.Value);
         return (new ClientAnswer(Outcome.Ok), null);
     }
 

@@ -106,15 +106,24 @@ internal sealed class ModelCluster
     public void Write(ModelServer server, string key, byte[]? value)
     {
         Acknowledged.Add((Now, server, key));
-        server.Data[key] = (Acknowledged.Count, value);
+        ReachedFrom(server).ForEach(each => each.Data[key] = (Acknowledged.Count, value));
+    }
+
+    /// <summary>Only the clean-up deletes, so the numbers stay as evidence of the writes that were kept.</summary>
+    public void Delete(ModelServer server, string key) =>
+        ReachedFrom(server).ForEach(each => each.Data[key] = (each.Data.GetValueOrDefault(key).Number, null));
+
+    private List<ModelServer> ReachedFrom(ModelServer server)
+    {
         List<ModelServer> reached = [server];
         for (var index = 0; index < reached.Count; index++)
         {
-            reached[index].Data[key] = server.Data[key];
             var next = Database.Layout == Layout.Galera
                 ? Servers.Where(each => each.Health == Health.Up) : reached[index].Replicas;
             reached.AddRange([.. next.Except(reached)]);
         }
+
+        return reached;
     }
 
     public void Break(ModelServer server, Health health)
