@@ -6,6 +6,9 @@ namespace Testbed.Harness.Clusters;
 /// </summary>
 internal interface IPlatform
 {
+    /// <summary>True if the ports that the platform publishes are open to other machines.</summary>
+    internal bool PublishesBeyondLoopback => false;
+
     internal INodeHost CreateHost(ClusterOptions options);
 
     /// <summary>

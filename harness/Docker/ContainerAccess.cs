@@ -40,15 +40,21 @@ internal sealed class ContainerAccess(string? publishedHost) : IDisposable
         return new(isDirect ? null : engine.PublishedHost.Trim('[', ']'));
     }
 
-    /// <summary>Keeps official images off the network, because some of their peer ports take no password.</summary>
+    /// <summary>
+    /// Refuses to publish a cluster without TLS beyond loopback. An external store's password does not suffice, because
+    /// its peer ports and its link proxy take none.
+    /// </summary>
     public static void RequireLoopback(string host, ClusterOptions options)
     {
-        if (options.System.Launcher.IsOfficialImage && options.NodeAccess != "direct" && EngineAddress.Listen(host).Length == 0)
+        if (EngineAddress.IsLoopback(host) || options.NodeAccess == "direct" || options.Certificates is not null)
         {
-            throw new ClusterStartException($"a remote Docker engine would publish {options.System.Name} on all its interfaces; "
-                + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers' own "
-                + "addresses, which Docker 28 and later block by default");
+            return;
         }
+
+        var withTls = options.System.BuiltIn is null ? "" : "add --tls, ";
+        throw new ClusterStartException($"a remote Docker engine would publish {options.System.Name} on all its interfaces; {withTls}"
+            + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers' own "
+            + "addresses, which Docker 28 and later block by default");
     }
 
     /// <summary>Declares every host:port that this process connects to, before any container is created.</summary>

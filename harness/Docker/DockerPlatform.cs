@@ -6,6 +6,8 @@ namespace Testbed.Harness.Docker;
 /// <summary>Runs nodes in containers of a Docker engine.</summary>
 internal sealed class DockerPlatform : IPlatform
 {
+    bool IPlatform.PublishesBeyondLoopback => Engine.IsRemote;
+
     INodeHost IPlatform.CreateHost(ClusterOptions options) => new DockerHost(options);
 
     async Task<string?> IPlatform.PullAsync(string image, Action<string> progress, CancellationToken cancel)

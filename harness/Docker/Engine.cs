@@ -52,6 +52,24 @@ internal sealed class Engine(DockerClient client, VersionResponse version, Syste
     /// <summary>The host name for connecting to published ports.</summary>
     public string PublishedHost { get; } = EngineAddress.PublishedHost(client.Options.Endpoint);
 
+    /// <summary>True if the configured engine is on another machine. This needs no connection to it.</summary>
+    public static bool IsRemote
+    {
+        get
+        {
+            try
+            {
+                var endpoint = EngineAddress.Normalize(DockerConfig.Instance.GetEndpoint());
+                return !EngineAddress.IsLoopback(EngineAddress.PublishedHost(endpoint));
+            }
+            catch (Exception e) when (e is not OutOfMemoryException)
+            {
+                // Connecting fails in the same way, and explains what is wrong with the configuration.
+                return false;
+            }
+        }
+    }
+
     public string Name => $"Docker {version.Version} at {client.Options.Endpoint}";
 
     /// <summary>

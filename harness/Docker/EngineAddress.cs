@@ -17,7 +17,9 @@ internal static class EngineAddress
     /// Returns the address to bind published ports to: loopback for a local engine, and all interfaces for a remote
     /// one, whose loopback is unreachable.
     /// </summary>
-    public static string Listen(string publishedHost) => publishedHost == "127.0.0.1" ? publishedHost : "";
+    public static string Listen(string publishedHost) => IsLoopback(publishedHost) ? publishedHost : "";
+
+    public static bool IsLoopback(string publishedHost) => publishedHost == "127.0.0.1";
 
     /// <summary>Converts Docker's spelling of a named pipe to the one that the client library understands.</summary>
     public static Uri Normalize(Uri endpoint) =>

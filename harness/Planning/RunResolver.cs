@@ -146,8 +146,9 @@ internal static class RunResolver
         Default(Flags.Rate, LoadShape.Max, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
 
-        // Enable TLS by default on Kubernetes, where other workloads in the cluster can reach the nodes.
-        Default(Flags.Tls, true, isOnKubernetes && run.System.BuiltIn is not null);
+        // Enable TLS by default where other workloads or other machines can reach the nodes.
+        var isPublished = run.Place is { NodeAccess: not "direct", Platform.PublishesBeyondLoopback: true };
+        Default(Flags.Tls, true, (isOnKubernetes || isPublished) && run.System.BuiltIn is not null);
         Default(Flags.Duration, LongestWatchNanos, run.Load.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.Faults.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));
