@@ -16,6 +16,16 @@ internal static class UserDirectories
         }
     }
 
+    /// <summary>Creates a directory that only the user can enter. On Windows, it inherits its permissions.</summary>
+    public static void MakePrivate(string directory)
+    {
+        Directory.CreateDirectory(directory);
+        if (!OperatingSystem.IsWindows())
+        {
+            File.SetUnixFileMode(directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
+        }
+    }
+
     /// <summary>The cache directory for files that can be recreated. It may not exist yet.</summary>
     public static string Cache
     {

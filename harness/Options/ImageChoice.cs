@@ -25,6 +25,10 @@ internal static partial class ImageChoice
         {
             system = new ExternalSystem(OfficialImages.Of(system.Name));
         }
+        else if (spec.Get(Flags.Cluster) != ClusterKind.Attach)
+        {
+            system = system.WithLogin();
+        }
 
         if (spec.Get(Flags.ImageTag) is not { } image)
         {

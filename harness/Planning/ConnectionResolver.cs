@@ -1,6 +1,7 @@
 using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Faults;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
@@ -71,7 +72,10 @@ internal static class ConnectionResolver
             spec = spec.Derive(Flags.Nodes, WithPorts(nodes, spec.Get(Flags.Strategy)));
         }
 
-        var settings = login?.SettingsBeside(nodes?.Url) ?? [];
+        var settings = ClusterState.LoginAt(spec.Get(Flags.Nodes)?.Addresses ?? [])
+            .IntersectBy(spec.Get(Flags.Strategy).Client.KnownSettings, setting => setting.Key)
+            .ExceptBy(spec.Get(Flags.Strategy).Client.Settings.Keys, setting => setting.Key)
+            .Concat(login?.SettingsBeside(nodes?.Url) ?? []);
         spec = WithSettings(spec.Derive(WorkloadChoice.OfLogin, used), settings, nodes?.Url, variables, directory);
         string?[] notes = [.. nodes?.Url?.Notes ?? [], variables?.Note];
         return spec.WithNotes([.. spec.Notes.Union(notes.OfType<string>())]);

@@ -29,8 +29,8 @@ internal abstract class NodeLauncher
     public virtual bool PullsImage => false;
 
     /// <summary>
-    /// True if the store runs from its official image. It then needs no program on this machine, has a generated
-    /// password, and is published only on loopback.
+    /// True if the store runs from its official image. It then needs no program on this machine, and has a generated
+    /// password.
     /// </summary>
     public virtual bool IsOfficialImage => false;
 

@@ -102,6 +102,9 @@ internal abstract class SystemDescription
     /// <summary>Returns a copy whose client and probes use these settings in place of the description's.</summary>
     public virtual SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) => this;
 
+    /// <inheritdoc cref="Logins.AddTo"/>
+    public virtual SystemDescription WithLogin(string? directory = null) => this;
+
     /// <summary>Returns a copy that pulls and runs this image, or null if the store has no published images.</summary>
     public virtual SystemDescription? WithImage(string image) => null;
 

@@ -23,7 +23,7 @@ internal sealed class SystemSource(SystemFile? file)
     public string Expand()
     {
         var text = new StringBuilder(file?.Text);
-        foreach (var (name, value) in file?.Variables.AsEnumerable() ?? [])
+        foreach (var (name, value) in file?.EnvironmentValues ?? [])
         {
             // Also append the value, because the variable may appear only in a store description that this one extends.
             text.Replace($"{{{name}}}", value).Append('\n').Append(value);

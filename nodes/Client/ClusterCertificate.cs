@@ -18,8 +18,8 @@ public static class ClusterCertificate
     private const int ValidYears = 10;
     private static readonly TimeSpan QueryTimeout = TimeSpan.FromSeconds(2);
 
-    /// <summary>Creates a self-signed certificate in a directory that only the current user can read.</summary>
-    public static void Make(string directory)
+    /// <summary>Creates a self-signed certificate, and returns it and its private key in PEM format.</summary>
+    public static (string Certificate, string Key) Create()
     {
         var now = TimeProvider.System.GetUtcNow();
         using var key = ECDsa.Create(ECCurve.NamedCurves.nistP256);
@@ -33,6 +33,13 @@ public static class ClusterCertificate
         names.AddIpAddress(IPAddress.IPv6Loopback);
         request.CertificateExtensions.Add(names.Build());
         using var made = request.CreateSelfSigned(now.AddDays(-1), now.AddYears(ValidYears));
+        return (made.ExportCertificatePem(), key.ExportPkcs8PrivateKeyPem());
+    }
+
+    /// <summary>Creates a self-signed certificate in a directory that only the current user can read.</summary>
+    public static void Make(string directory)
+    {
+        var (certificate, key) = Create();
         if (OperatingSystem.IsWindows())
         {
             Directory.CreateDirectory(directory);
@@ -43,8 +50,8 @@ public static class ClusterCertificate
                 directory, UnixFileMode.UserRead | UnixFileMode.UserWrite | UnixFileMode.UserExecute);
         }
 
-        Write(Path.Combine(directory, SharedCertificate.KeyFile), key.ExportPkcs8PrivateKeyPem());
-        Write(Path.Combine(directory, SharedCertificate.CertificateFile), made.ExportCertificatePem());
+        Write(Path.Combine(directory, SharedCertificate.KeyFile), key);
+        Write(Path.Combine(directory, SharedCertificate.CertificateFile), certificate);
     }
 
     /// <summary>

@@ -1,5 +1,8 @@
 #!/usr/bin/python3
-"""Shows that MariaDB Galera acknowledges a transaction that it has rolled back. Takes the ports of two local nodes."""
+"""Shows that MariaDB Galera acknowledges a transaction that it has rolled back.
+
+Takes the ports of two local nodes, and reads the password of root from its standard input.
+"""
 import struct
 import sys
 import threading
@@ -12,8 +15,9 @@ APPEND = "INSERT INTO lists VALUES (%s, %s) ON DUPLICATE KEY UPDATE v = CONCAT(v
 QUERY = "SELECT v FROM lists WHERE k = -1"
 
 
-def connect(port):
-    return pymysql.connect(host="127.0.0.1", port=int(port), user="root", database="test", autocommit=True).cursor()
+def connect(port, password):
+    return pymysql.connect(
+        host="127.0.0.1", port=int(port), user="root", password=password, database="test", autocommit=True).cursor()
 
 
 def prepare(cursor):
@@ -48,7 +52,8 @@ def loses_commit(victim, rival, keep_busy):
 
 
 def main(first_port, second_port):
-    victim, rival = connect(first_port), connect(second_port)
+    password = sys.stdin.readline().strip()
+    victim, rival = connect(first_port, password), connect(second_port, password)
     rival.execute("CREATE TABLE IF NOT EXISTS lists (k INT PRIMARY KEY, v TEXT)")
     for keep_busy in (prepare, query):
         lost = sum(loses_commit(victim, rival, keep_busy) for _ in range(TRIES))

@@ -4,6 +4,7 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs.Persistent;
 using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
 using Testbed.Reports;
 
@@ -70,6 +71,12 @@ internal static class ClusterCommands
             {
                 context.Out.WriteLine(
                     "the cluster uses TLS; to connect by address, add: --certificates " + ShellWord.Quote(certificates));
+            }
+
+            if (state.HasLogin)
+            {
+                context.Out.WriteLine(
+                    "other clients need the password in " + Path.Combine(state.LoginDirectory, Logins.Password));
             }
 
             cluster.Host.Start = null;

@@ -68,6 +68,10 @@ internal sealed record ClusterState
     /// <summary>True if the nodes and clients use TLS.</summary>
     public bool Tls { get; init; }
 
+    /// <summary>True if the nodes require a generated login. False for data from a release before 0.12.0.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
+    public bool HasLogin { get; init; }
+
     /// <summary>The number of nodes that bootstrapped the cluster, or 0 for all.</summary>
     public int Founders { get; init; }
 
@@ -84,6 +88,10 @@ internal sealed record ClusterState
     [JsonIgnore]
     public string? Certificates => Tls ? CertificatesIn(DirectoryPath) : null;
 
+    /// <summary>The directory that holds the generated login, if the cluster has one.</summary>
+    [JsonIgnore]
+    public string LoginDirectory => Path.Combine(DirectoryPath, "login");
+
     /// <summary>True if a node loses its data when it exits.</summary>
     [JsonIgnore]
     public bool IsVolatile => DurabilityWords.Parse(Durability) == Operations.Durability.Memory;
@@ -95,6 +103,9 @@ internal sealed record ClusterState
     [JsonIgnore]
     public SystemDescription System =>
         (Description is null ? KnownSystems.Of(Strategy) : ExternalSystems.Load(Description)).WithProgram(NodeProgram);
+
+    [JsonIgnore]
+    public SystemDescription SystemWithLogin => HasLogin ? System.WithLogin(LoginDirectory) : System;
 
     /// <summary>The cluster's display name, such as <c>raft (3 nodes)</c> or <c>ecc (5,3)</c>.</summary>
     [JsonIgnore]
@@ -128,8 +139,8 @@ internal sealed record ClusterState
     public ClusterOptions ForCluster() => new()
     {
         Strategy = Strategy,
-        System = System is var system && system.Launcher.MorePorts.Count == (Members[0].Ports?.Count ?? 0) ? system
-            : throw new UsageException(
+        System = SystemWithLogin is var system && system.Launcher.MorePorts.Count == (Members[0].Ports?.Count ?? 0)
+            ? system : throw new UsageException(
                 $"the ports in {Description} have changed since the cluster was started; revert the change, or run: harness cluster down"),
         Nodes = Members.Count,
         Founders = Founders,
@@ -178,6 +189,33 @@ internal sealed record ClusterState
 
     /// <summary>Returns the default path of the state file.</summary>
     public static string DefaultPath() => Path.Combine(UserDirectories.State, "cluster.json");
+
+    /// <summary>
+    /// Returns the settings with which a client logs in to the user's long-lived cluster. Returns none unless that
+    /// cluster is up, has a generated login, and owns all of the addresses.
+    /// </summary>
+    public static IReadOnlyDictionary<string, string> LoginAt(IReadOnlyList<string> addresses)
+    {
+        ClusterState? state = null;
+        try
+        {
+            state = Load(DefaultPath());
+        }
+        catch (Exception e) when (e is ClusterStartException or IOException or UnauthorizedAccessException)
+        {
+            // A broken state file must not stop a run against another store.
+        }
+
+        var own = state?.Ports.SelectMany(port => new[] { Processes.Ports.Loopback(port), $"localhost:{port}" }) ?? [];
+        if (state is not { HasLogin: true, IsUp: true } || addresses.Count == 0 || addresses.Except(own).Any())
+        {
+            return new Dictionary<string, string>();
+        }
+
+        var file = state.SystemWithLogin.File;
+        var password = file?.Variables.GetValueOrDefault(Logins.Password);
+        return file?.CommonClientSettings().Where(setting => setting.Value == password).ToDictionary() ?? [];
+    }
 
     /// <summary>
     /// Reads a state file, or returns null if it does not exist. Throws <see cref="ClusterStartException"/> if the file

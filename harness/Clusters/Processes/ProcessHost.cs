@@ -184,6 +184,12 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         await (_relay?.DisposeAsync() ?? default);
         var isNew = !Directory.Exists(node.Start.DataDirectory);
         Directory.CreateDirectory(node.Start.DataDirectory);
+        if (options.System.File is { HasGeneratedLogin: true })
+        {
+            // The node's files hold the password, and a server may rewrite them so that anybody can read them.
+            UserDirectories.MakePrivate(node.Start.DataDirectory);
+        }
+
         foreach (var (name, text) in node.Recipe.Files)
         {
             // Do not overwrite files on a restart, because the node may have modified them.

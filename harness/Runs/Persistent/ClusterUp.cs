@@ -6,6 +6,7 @@ using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
+using Testbed.Harness.Stores.External;
 using Testbed.Operations;
 using Testbed.Reports;
 using Testbed.Results;
@@ -64,6 +65,11 @@ internal static class ClusterUp
 
         try
         {
+            if (kept is null && run.System.File is { HasGeneratedLogin: true } file)
+            {
+                SaveLogin(file, state.LoginDirectory);
+            }
+
             return new PersistentCluster(await Cluster.StartAsync(
                 state.ForCluster() with { BasePort = run.Place.BasePort, Time = run.Time },
                 _ => new PersistentHost(path, state, run.Time)
@@ -102,6 +108,22 @@ internal static class ClusterUp
         }
     }
 
+    private static void SaveLogin(SystemFile file, string directory)
+    {
+        UsageException.ThrowIf(
+            DataDirectories.HoldsAnything(directory) && !File.Exists(Path.Combine(directory, DataDirectories.Marker)),
+            $"--data: {directory} belongs to no cluster; choose another directory");
+        try
+        {
+            DataDirectories.Make(directory);
+            Logins.Save(file, directory);
+        }
+        catch (Exception e) when (e is IOException or UnauthorizedAccessException)
+        {
+            throw new ClusterStartException("cannot write the cluster's directories: " + e.Message);
+        }
+    }
+
     private static bool IsUpIn(string directory) => ClusterState.Load(ClusterState.CopyIn(directory)) is { IsUp: true };
 
     /// <summary>
@@ -134,6 +156,7 @@ internal static class ClusterUp
         DataDirectory = Path.Combine(directory, "data"),
         IsUsersDirectory = former?.IsUsersDirectory ?? Directory.Exists(directory),
         Tls = run.Place.Tls,
+        HasLogin = run.System.File is { HasGeneratedLogin: true },
         Members = [.. Enumerable.Repeat(MemberState.New(run.System, () => 0), run.Store.Nodes)],
     };
 

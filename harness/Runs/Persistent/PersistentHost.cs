@@ -213,6 +213,7 @@ internal sealed class PersistentHost(string path, ClusterState state, TimeProvid
         DataDirectories.RemoveNodes(State.DataDirectory);
         DataDirectories.RemoveNodes(State.LogDirectory);
         DataDirectories.Remove(ClusterState.CertificatesIn(State.DirectoryPath));
+        DataDirectories.Remove(State.LoginDirectory);
         string[] files =
             [path, ClusterState.CopyIn(State.DirectoryPath), Path.Combine(State.DirectoryPath, DataDirectories.Marker)];
         Array.ForEach(Array.FindAll(files, File.Exists), File.Delete);

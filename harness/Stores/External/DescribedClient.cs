@@ -22,7 +22,7 @@ internal static class DescribedClient
             ReadsSingleNodes = client.Kind.ReadsSingleNodes,
             Settings = client.Settings,
             KnownSettings = client.Kind.Settings,
-            GeneratedSettings = file.IsOfficialImage ? file.CommonClientSettings() : null,
+            GeneratedSettings = file.HasGeneratedLogin ? file.CommonClientSettings() : null,
             DefaultPort = file.DefaultPort,
             RunsProgram = client.Program is { Length: > 0 },
             NeedsSpaceGuard = true,

@@ -36,7 +36,8 @@ internal sealed class DescribedLauncher(SystemFile file) : NodeLauncher
 
     public override TimeSpan StartTimeout => TimeSpan.FromSeconds(Start.Timeout);
 
-    // The bundled postgres trusts its clients. Its file does not set "containers", because users' would inherit that.
+    // The bundled postgres accepts only loopback clients. Its file does not set "containers", because users' files
+    // would inherit that.
     public override bool RunsInContainers =>
         file.Containers && file is not { Name: "postgres", Path: null, IsOfficialImage: false };
 

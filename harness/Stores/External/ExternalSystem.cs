@@ -15,6 +15,8 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 {
     private static readonly TimeSpan ActionTimeout = TimeSpan.FromSeconds(5);
 
+    private SystemFile? _withOwnLogin;
+
     public override SystemFile File { get; } = file with
     {
         Program = program is not null ? file.Find(program) ?? program
@@ -104,6 +106,12 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
 
     public override SystemDescription WithClient(IReadOnlyDictionary<string, string> settings) =>
         settings.Count == 0 ? this : new ExternalSystem(File.WithClient(settings), program);
+
+    public override SystemDescription WithLogin(string? directory = null)
+    {
+        var secured = directory is null ? _withOwnLogin ??= Logins.AddTo(File) : Logins.AddTo(File, directory);
+        return ReferenceEquals(secured, File) ? this : new ExternalSystem(secured, program);
+    }
 
     public override SystemDescription WithImage(string image) =>
         new ExternalSystem(File with { Image = image, PullsImage = true });

@@ -1,10 +1,14 @@
 using Testbed.Clients;
+using Testbed.Harness.Stores.Syntax;
 
 namespace Testbed.Harness.Stores.External;
 
 /// <summary>Loads store descriptions. The built-in ones are the JSON files in this directory.</summary>
 internal static class ExternalSystems
 {
+    public const string ImagePrefix = "image.";
+    public const string LoginPrefix = "login.";
+
     private const string Prefix = "system.";
     private const string ExamplePrefix = "example.";
 
@@ -45,7 +49,18 @@ internal static class ExternalSystems
     public static string? TextOf(string name) => Read(Prefix + name);
 
     /// <summary>Returns the keys that differ in a store's official image, or null if it has none.</summary>
-    public static string? ImageTextOf(string name) => Read("image." + name);
+    public static string? ImageTextOf(string name) => Read(ImagePrefix + name);
+
+    /// <summary>
+    /// Returns the keys for a store's official image or login, including those of the stores that it extends. Returns
+    /// null if there are none.
+    /// </summary>
+    public static JsonPart? OverlayOf(string prefix, string name)
+    {
+        var inherited = Find(name)?.File.Like is { } parent ? OverlayOf(prefix, parent) : null;
+        var own = Read(prefix + name) is { } text ? JsonPart.Parse(name, text) : null;
+        return inherited is null ? own : own?.Over(inherited) ?? inherited;
+    }
 
     /// <summary>Returns the contents of an example file, or null if there is none with this name.</summary>
     public static string? ExampleOf(string name) => Read(ExamplePrefix + name);

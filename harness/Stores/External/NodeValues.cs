@@ -72,6 +72,12 @@ internal sealed class NodeValues
     /// </summary>
     public IReadOnlyList<string> UnsetVariables { get; } = [];
 
+    /// <inheritdoc cref="SystemFile.LoginVariables"/>
+    public IReadOnlyDictionary<string, string> LoginVariables => _file.LoginVariables;
+
+    /// <summary>True if the client's login is a generated one, which has all privileges.</summary>
+    public bool HasGeneratedLogin => _file.HasGeneratedLogin;
+
     public NodePlace? Place { get; }
 
     /// <summary>The client addresses of all nodes.</summary>

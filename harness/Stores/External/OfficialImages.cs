@@ -1,6 +1,4 @@
 using System.Collections.Concurrent;
-using System.Security.Cryptography;
-using Testbed.Harness.Stores.Syntax;
 
 namespace Testbed.Harness.Stores.External;
 
@@ -10,12 +8,6 @@ namespace Testbed.Harness.Stores.External;
 /// </summary>
 internal static class OfficialImages
 {
-    private const string PasswordPlaceholder = "generated_password";
-
-    /// <summary>One password serves all runs of a command, because each run resolves its options many times.</summary>
-    private static readonly Dictionary<string, string> Login =
-        new() { [PasswordPlaceholder] = RandomNumberGenerator.GetHexString(32, lowercase: true) };
-
     private static readonly ConcurrentDictionary<string, SystemFile> Files = new();
 
     public static bool Has(SystemDescription system) =>
@@ -35,7 +27,9 @@ internal static class OfficialImages
 
     private static SystemFile Read(string name)
     {
-        var file = SystemFile.Read(name, ExternalSystems.TextOf(name)!, overlay: OverlayOf(name), values: Login);
+        var image = ExternalSystems.OverlayOf(ExternalSystems.ImagePrefix, name)!;
+        var login = ExternalSystems.OverlayOf(ExternalSystems.LoginPrefix, name);
+        var file = Logins.Read(name, ExternalSystems.TextOf(name)!, login is null ? image : image.Over(login));
         return file with
         {
             Image = ImageMirror.NameOf(file.Image!),
@@ -43,11 +37,5 @@ internal static class OfficialImages
             IsOfficialImage = true,
             PullsImage = true,
         };
-    }
-
-    private static JsonPart OverlayOf(string name)
-    {
-        var own = JsonPart.Parse(name, ExternalSystems.ImageTextOf(name)!);
-        return ExternalSystems.Find(name)!.File.Like is { } parent ? own.Over(OverlayOf(parent)) : own;
     }
 }

@@ -131,7 +131,8 @@ internal record Probe : JsonSection
     {
         var command = node.Command(Command);
         var running = node.Place?.RunInContainer?.Invoke(command).WaitAsync(cancel)
-            ?? ProgramRun.RunAsync(command, null, null, cancel, node.UnsetVariables, node.Place?.StartCommand);
+            ?? ProgramRun.RunAsync(
+                command, null, node.LoginVariables, cancel, node.UnsetVariables, node.Place?.StartCommand);
         var result = await running;
         UsageException.ThrowIf(result.IsEndless, ProgramRun.Endless);
         return (result.Output + result.Errors,
@@ -212,7 +213,8 @@ internal record Probe : JsonSection
         }
 
         // Steps on nodes that the harness started may need more privileges than the client's user has.
-        if ((this is not ClusterStep || node.Place is { IsAddressOnly: true }) && node.LoginText() is { } login)
+        var logsIn = this is not ClusterStep || node.HasGeneratedLogin || node.Place is { IsAddressOnly: true };
+        if (logsIn && node.LoginText() is { } login)
         {
             await LogInAsync(stream, login, cancel);
         }

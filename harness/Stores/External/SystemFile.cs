@@ -135,8 +135,20 @@ internal sealed record SystemFile : JsonSection
     /// <summary>True if <see cref="Tolerates"/> was not inherited from a bundled description.</summary>
     public bool OwnsTolerance { get; private init; }
 
-    /// <summary>The environment variables that the store description uses, keyed by placeholder name.</summary>
+    /// <summary>The values from the environment and those of a generated login, keyed by placeholder name.</summary>
     public IReadOnlyDictionary<string, string> Variables { get; private init; } = null!;
+
+    /// <summary>The <see cref="Variables"/> that come from the environment.</summary>
+    public IEnumerable<KeyValuePair<string, string>> EnvironmentValues =>
+        Variables.Where(variable => variable.Key.StartsWith(Placeholders.Variable, StringComparison.Ordinal));
+
+    /// <summary>True if the nodes require a password that the harness has generated.</summary>
+    public bool HasGeneratedLogin => Variables.ContainsKey(Logins.Password);
+
+    /// <summary>The environment variables that give the generated password to the store's own tools.</summary>
+    public IReadOnlyDictionary<string, string> LoginVariables => Start.Environment
+        .Where(variable => variable.Value == $"{{{Logins.Password}}}")
+        .ToDictionary(variable => variable.Key, _ => Variables[Logins.Password]);
 
     /// <summary>True if the store description uses an address that can be routed through the link proxy.</summary>
     public bool UsesReach { get; private init; }

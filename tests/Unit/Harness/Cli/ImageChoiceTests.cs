@@ -1,7 +1,9 @@
 using Testbed.Faults;
+using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Docker;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Stores.External;
 
 namespace Testbed.Tests.Unit.Cli;
@@ -32,17 +34,44 @@ public sealed class ImageChoiceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("run --system postgres")]
-    [InlineData("run --system redis --cluster docker --node-image mine")]
-    [InlineData("run --system mine.json --cluster docker")]
-    public async Task Processes_and_the_images_and_descriptions_of_users_get_no_password_and_no_pull(string line)
+    [InlineData("postgres", true)]
+    [InlineData("patroni", true)]
+    [InlineData("mariadb", true)]
+    [InlineData("galera", true)]
+    [InlineData("valkey", true)]
+    [InlineData("redis-wait", true)]
+    [InlineData("redis-cluster", true)]
+    [InlineData("redis --cluster docker --node-image mine", true)]
+    [InlineData("redis --cluster attach --nodes 127.0.0.1:1", false)]
+    [InlineData("etcd", false)]
+    public async Task A_started_store_that_can_write_files_for_a_client_has_a_password_and_no_pull(
+        string options, bool hasPassword)
     {
-        File.WriteAllText(Path.Combine(_cli.DirectoryPath, "mine.json"), """{ "like": "postgres", "name": "postgres" }""");
+        Assert.Equal(0, await _cli.Run($"run --system {options}".Split(' ')));
 
-        Assert.Equal(0, await _cli.Run(line.Split(' ')));
-        Assert.True(
-            _cli.Captured!.System
-                is { Launcher: { Image: null, PullsImage: false }, File.Secrets.Redactor.IsEmpty: true });
+        var store = Assert.IsType<ExternalSystem>(_cli.Captured!.System);
+        Assert.True(store.Launcher is { Image: null, PullsImage: false });
+        Assert.Equal(hasPassword, store.File.CommonClientSettings().ContainsKey("password"));
+    }
+
+    [Theory]
+    [InlineData(""" "name": "postgres" """, true)]
+    [InlineData(""" "levels": { "os": [] }, "client": { "settings": { "pool_size": 3 } } """, true)]
+    [InlineData(""" "start": { "arguments": ["-D", "{data}/pg"] } """, true)]
+    [InlineData(""" "start": { "setup": null } """, false)]
+    [InlineData(""" "client": "resp" """, false)]
+    [InlineData(""" "client": { "settings": { "user": "ann" } } """, false)]
+    [InlineData(""" "client": { "settings": { "password": "hers" } } """, false)]
+    public async Task A_description_inherits_the_password_unless_it_has_its_own_start_or_login(
+        string keys, bool inherits)
+    {
+        var path = Path.Combine(_cli.DirectoryPath, "mine.json");
+        File.WriteAllText(path, $$"""{ "like": "postgres", {{keys}} }""");
+
+        Assert.Equal(0, await _cli.Run("run", "--system", "mine.json", "--cluster", "docker"));
+
+        var store = Assert.IsType<ExternalSystem>(_cli.Captured!.System);
+        Assert.Equal((inherits, path, null), (store.File.HasGeneratedLogin, store.File.Path, store.Launcher.Image));
     }
 
     [Fact]
@@ -72,15 +101,34 @@ public sealed class ImageChoiceTests : IDisposable
         Assert.Contains(phrase, Assert.Single(_cli.ErrorLines), StringComparison.Ordinal);
     }
 
-    [Fact]
-    public async Task An_official_image_is_not_published_by_a_remote_engine()
+    [Theory]
+    [InlineData("postgres")]
+    [InlineData("etcd --node-image mine")]
+    [InlineData("raft")]
+    public async Task A_remote_engine_publishes_nothing_without_TLS(string options)
     {
-        await _cli.Run("run", "--system", "postgres", "--cluster", "docker");
+        await _cli.Run($"run --cluster docker --system {options}".Split(' '));
         var cluster = _cli.Captured!.Plan().ForCluster();
 
         ContainerAccess.RequireLoopback("127.0.0.1", cluster);
         ContainerAccess.RequireLoopback("elsewhere", cluster with { NodeAccess = "direct" });
+        ContainerAccess.RequireLoopback("elsewhere", cluster with { Certificates = "tls" });
         Assert.Throws<ClusterStartException>(() => ContainerAccess.RequireLoopback("elsewhere", cluster));
+    }
+
+    [Theory]
+    [InlineData("raft", "auto", true)]
+    [InlineData("ecc", "published", true)]
+    [InlineData("raft", "direct", false)]
+    public void A_built_in_store_gets_TLS_if_its_ports_are_published_beyond_loopback(
+        string store, string access, bool hasTls)
+    {
+        var spec = new RunSpec(StoreSpec.Named(store)).WithOption("--cluster", "docker")
+            .WithOption("--node-access", access);
+
+        var run = RunResolver.Resolve(spec, RunContext.None with { Platforms = _ => new RemotePlatform() });
+
+        Assert.Equal(hasTls, run.Place.Tls);
     }
 
     [Theory]
@@ -98,4 +146,11 @@ public sealed class ImageChoiceTests : IDisposable
     [InlineData("redis:7@sha256:ab", "redis", "sha256:ab")]
     public void A_port_or_a_digest_is_not_mistaken_for_a_tag(string name, string repository, string? tag) =>
         Assert.Equal((repository, tag), ImageName.Split(name));
+
+    private sealed class RemotePlatform : IPlatform
+    {
+        bool IPlatform.PublishesBeyondLoopback => true;
+
+        INodeHost IPlatform.CreateHost(ClusterOptions options) => throw new NotSupportedException();
+    }
 }
