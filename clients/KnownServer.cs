@@ -46,12 +46,6 @@ internal sealed record KnownServer
 
     public required Companions Companions { get; init; }
 
-    /// <summary>
-    /// Patterns for the text before a password in a shell command of the store's own tools. Options and variables
-    /// with a telling name need none.
-    /// </summary>
-    public required string[] ToolPasswords { get; init; }
-
     /// <summary>A pattern for the text before the port in the server's command line.</summary>
     public required string PortPrefix { get; init; }
 
@@ -104,9 +98,6 @@ internal sealed record KnownServer
     /// <summary>Returns true if a client with these settings lets Sentinels choose its server.</summary>
     public bool FollowsSentinels(IReadOnlyDictionary<string, string> settings) =>
         Sentinels is not null && settings.ContainsKey(Sentinels.Addresses);
-
-    /// <summary>Returns a pattern for an option that follows a tool's name within the same shell command.</summary>
-    public static string OptionOf(string tool, string option) => $@"\b{tool}\b[^;|&\n]*\s{option}";
 
     public static string PlaceIn(string container, Func<string, string?> setting, string defaultDatabase) =>
         $"the {container} testbed_kv of database '{setting(RoutingClient.DatabaseSetting) ?? defaultDatabase}'";

@@ -16,7 +16,7 @@ internal static class EtcdKind
             YcsbBindings = [], Programs = ["etcd"], DescribeAsync = EtcdDescriber.DescribeAsync,
             PlaceOf = setting => setting(EtcdKeys.PrefixSetting) is { } prefix ? $"the prefix '{prefix}'" : "the key space",
             ClientsFollowMembers = true,
-            ReadLoginsAsync = ReadLoginsAsync, ToolPasswords = [],
+            ReadLoginsAsync = ReadLoginsAsync,
             Companions = new() { Coordinators = ["etcd"], BitnamiImages = ["etcd"] },
             PortPrefix = @"-listen-client-urls[ =]\S+:", PortVariables = ["ETCD_LISTEN_CLIENT_URLS"],
             DirectoryPrefix = " --data-dir[ =]", DirectoryVariable = "ETCD_DATA_DIR",

@@ -22,7 +22,6 @@ internal static partial class MongoKind
             PlaceOf = setting => KnownServer.PlaceIn("collection", setting, MongoStoreClient.DefaultDatabase),
             DescribeAsync = MongoDescriber.DescribeAsync, ClientsFollowMembers = true,
             ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["mongodb"] },
-            ToolPasswords = [KnownServer.OptionOf("mongo(?:sh)?", @"-p\s+")],
             PortPrefix = " --port[ =]", PortVariables = ["MONGODB_PORT_NUMBER"], DirectoryPrefix = " --dbpath[ =]",
             DefaultDirectoryOf = command => PlainCommand().IsMatch(command) ? "/data/db" : null,
             DirectSetting = MongoNode.DirectSetting,

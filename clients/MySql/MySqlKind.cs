@@ -10,7 +10,7 @@ internal static class MySqlKind
         Scheme = MySqlUrls.Scheme, YcsbBindings = ["db", "mysql"], Programs = ["mysqld", "mariadbd"],
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, "test"),
         DescribeAsync = MySqlDescriber.DescribeAsync, NeedsDatabase = true, LacksLeaderProbe = true,
-        ReadLoginsAsync = ReadLoginsAsync, ToolPasswords = [KnownServer.OptionOf(@"(?:mysql|mariadb)[\w-]*", "-p")],
+        ReadLoginsAsync = ReadLoginsAsync,
         Companions = new()
         {
             Proxies = ["proxysql", "maxscale", "mysqlrouter"], Coordinators = ["garbd"],

@@ -19,7 +19,7 @@ internal static class NatsKind
             YcsbBindings = [], Programs = ["nats-server"], DescribeAsync = NatsDescriber.DescribeAsync,
             PlaceOf = _ => "the bucket 'testbed'",
             ClientsFollowMembers = true, PollsDescription = false, NamesPrimaries = false,
-            ReadLoginsAsync = ReadLoginsAsync, ToolPasswords = [], Companions = new() { BitnamiImages = ["nats"] },
+            ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["nats"] },
             PortPrefix = " --port[ =]| -p ", DirectoryPrefix = " -sd | --store_dir[ =]",
         },
     };

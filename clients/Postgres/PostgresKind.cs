@@ -12,7 +12,7 @@ internal static partial class PostgresKind
         PlaceOf = setting => KnownServer.PlaceIn("table", setting, setting("user") ?? "postgres"),
         Programs = ["postgres", "postmaster"],
         DescribeAsync = PostgresDescriber.DescribeAsync, NeedsDatabase = true,
-        ReadLoginsAsync = ReadLoginsAsync, Companions = PostgresCompanions.Describe(), ToolPasswords = [],
+        ReadLoginsAsync = ReadLoginsAsync, Companions = PostgresCompanions.Describe(),
         PortPrefix = " --port[ =]| -p | -c ?port=", PortVariables = ["PGPORT", "POSTGRESQL_PORT_NUMBER"],
         DirectoryPrefix = " -D ?", DirectoryVariable = "PGDATA", CommitsAlone = true,
         DriversStayConnected = true,

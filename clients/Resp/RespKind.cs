@@ -23,7 +23,6 @@ internal static partial class RespKind
                 DefaultPort = 26379,
             },
             ReadLoginsAsync = ReadLoginsAsync, Companions = new() { BitnamiImages = ["redis", "valkey"] },
-            ToolPasswords = [KnownServer.OptionOf("(?:redis|valkey|keydb)-cli", @"-a\s+"), "(?i:REDISCLI_AUTH)="],
             DirectoryPrefix = " --dir[ =]", CommitsAlone = true,
             DriversStayConnected = true,
             IsCache = arguments => !arguments.Contains("appendonly yes", StringComparison.Ordinal),

@@ -1,5 +1,4 @@
 using System.CommandLine;
-using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
@@ -93,7 +92,6 @@ internal sealed record CliContext
         OwnsProcess = true,
         NodeProgram = NodeProgram,
         OffersNativeNodes = OffersNativeNodes,
-        OptionVariables = [.. OptionSources.Variables((CliCommand)parse.CommandResult.Command).Select(v => v.Name)],
         Os = Os,
         Platforms = Platforms.Of,
         UserContainers = UserContainers,

@@ -5,6 +5,7 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
+using Testbed.Harness.Stores.Redaction;
 using Testbed.Reports;
 using Testbed.Results;
 
@@ -31,6 +32,7 @@ internal sealed class EarlierRun
     private readonly RunSpec _given;
     private readonly string _directory;
     private readonly Origin _origin;
+    private readonly PrivateFiles _private;
     private readonly List<string> _differences = [];
 
     /// <summary>
@@ -46,6 +48,7 @@ internal sealed class EarlierRun
     {
         (_manifest, _given, _directory) = (run.ReadManifest(), given, directory);
         _origin = new Origin(OriginKind.EarlierRun, _manifest.RunId);
+        _private = new PrivateFiles(_manifest.RunId);
         var store = given.Has(Flags.Strategy) ? null : StoredDescription(run);
         var stored = _manifest.Spec?.SelectMany(option => option.Value.Select(
             text => (Name: "--" + option.Key, Text: text)));
@@ -54,7 +57,8 @@ internal sealed class EarlierRun
             let flag = Flags.Find(said.Name) ?? throw new UsageException(
                 $"{_manifest.RunId} cannot be repeated: harness run has no option {said.Name}")
             where given.Admits(flag) && !(flag == Flags.Strategy && store is not null)
-            select new FlagText(flag, said.Text, _origin);
+            let kept = said.Text == Passwords.HiddenCommand ? _private.Find(flag.Name) : null
+            select new FlagText(flag, kept ?? said.Text, _origin);
         var then = RunSpec.Read(texts, directory).OfRun;
         then = store is null ? then : then.With(Flags.Strategy, store, _origin);
         Spec = given.Over(WithProgram(WithThresholds(WithProperties(WithFaults(then)))));
@@ -99,9 +103,17 @@ internal sealed class EarlierRun
         var then = _manifest.Environment;
         foreach (var name in now.Keys.Union(then.Keys, StringComparer.Ordinal).Where(IsOfMeasurement))
         {
-            var value = then.GetValueOrDefault(name);
-            if (value == now.GetValueOrDefault(name))
+            var recorded = then.GetValueOrDefault(name);
+            var current = now.GetValueOrDefault(name);
+            if (recorded == current || (current is not null && recorded == Fingerprint.Of(name, current)))
             {
+                continue;
+            }
+
+            var value = Fingerprint.Is(recorded) ? _private.Find(name) : recorded;
+            if (value is null && recorded is not null)
+            {
+                _differences.Add($"{name} had a value that results do not hold, so ask the run's owner and set it");
                 continue;
             }
 
@@ -109,7 +121,7 @@ internal sealed class EarlierRun
             if (name.StartsWith("DOTNET_", StringComparison.Ordinal))
             {
                 _differences.Add(value is null ? $"{name} was not set originally, but still applies to the harness process"
-                    : $"{name}={value} is restored for the nodes, but not for the harness process");
+                    : $"{name} is restored for the nodes, but not for the harness process");
             }
         }
     }

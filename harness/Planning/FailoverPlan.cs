@@ -140,9 +140,9 @@ internal static class FailoverPlan
 
     private static string Action(FaultSettings faults, StoreFacts store, string times = "")
     {
-        if (faults.Trigger is { } command)
+        if (faults.Trigger is not null)
         {
-            return $"runs `{Passwords.Hide(command, Passwords.CommandOption)}`{times}";
+            return $"runs the command of --trigger{times}";
         }
 
         var victim = VictimOf(store);

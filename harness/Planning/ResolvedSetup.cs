@@ -42,23 +42,35 @@ internal static class ResolvedSetup
         // These options count by their outcome, however the user arrived at it.
         values.Remove(Flags.Strategy.Name);
         values[RunSetup.Store] = store.System.Name;
-        values[RunSetup.Description] = Fingerprint(store.System);
+        values[RunSetup.Description] = HashOf(store.System);
         values[RunSetup.Code] = store.System.Facts.Redundancy == Redundancy.ErasureCoding
             ? Invariant($"{store.Nodes},{store.DataElements}") : "";
         values[Flags.Nodes.Name] = Invariant($"{store.Nodes}");
         values[Flags.Level.Name] = store.Level.Word();
         values[Flags.Cluster.Name] = run.Place.Kind.Name();
         values[Flags.Tls.Name] = run.Place.Tls || run.Place.Certificates is not null ? "true" : "";
-        values[Flags.ClientSetting.Name] = Sorted(ClientSettingsOf(store).Concat(TlsSettingsOf(store)));
-        values[Flags.Setting.Name] = Sorted(Texts(run.Place.NamedSettings));
+        SetSettings(Flags.ClientSetting, ClientSettingsOf(store), TlsSettingsOf(store));
+        SetSettings(Flags.Setting, run.Place.NamedSettings, []);
         values[LoadSettings.OperationCountFlag.Name] = Invariant($"{run.Load.OperationCount}");
         if (workload.Length.Weights is { } weights)
         {
             values["fieldlengthhistogram"] = Hash(string.Join(' ', weights.Prepend(workload.Length.BlockSize)));
         }
 
-        var ofRuntime = run.Variables.Current.Where(variable => RunEnvironment.IsOfRuntime(variable.Key));
-        return RunSetup.Of(values.Concat(ofRuntime).Concat(run.Variables.OfDescription()));
+        if (run.Faults.Trigger is { } trigger)
+        {
+            values[Flags.Trigger.Name] = Fingerprint.Of(Flags.Trigger.Name, Passwords.ExpandCommand(trigger));
+        }
+
+        var ofRuntime = run.Variables.Shown.Where(variable => RunEnvironment.IsOfRuntime(variable.Key));
+        return RunSetup.Of(values.Concat(ofRuntime).Concat(VariablesOf(store.System)));
+
+        void SetSettings(Flag flag, IEnumerable<KeyValuePair<string, string>> settings, IEnumerable<string> more)
+        {
+            var expanded = Sorted(Texts(settings, RunSpec.Empty).Concat(more));
+            var typed = Sorted(Texts(settings, run.Spec).Concat(more));
+            values[flag.Name] = expanded == typed ? typed : Fingerprint.Of(flag.Name, expanded);
+        }
     }
 
     /// <summary>
@@ -77,14 +89,20 @@ internal static class ResolvedSetup
     }
 
     /// <summary>Lists the client's settings, except those of its login, its TLS and its addresses.</summary>
-    public static IEnumerable<string> ClientSettingsOf(StoreSetup store)
+    public static IEnumerable<KeyValuePair<string, string>> ClientSettingsOf(StoreSetup store)
     {
         var addressMap = store.System.Client.Kind?.Server?.Sentinels?.AddressMap;
-        return Texts(store.ClientSettings.ExceptBy([.. ClientSecurity.Settings, addressMap], each => each.Key));
+        return store.ClientSettings.ExceptBy([.. ClientSecurity.Settings, addressMap], each => each.Key);
     }
 
-    public static IEnumerable<string> Texts(IEnumerable<KeyValuePair<string, string>> settings) =>
-        settings.Select(each => Passwords.Hide($"{each.Key}={each.Value}"));
+    /// <summary>Writes settings without passwords, and with the spec's placeholders in place of their values.</summary>
+    public static IEnumerable<string> Texts(IEnumerable<KeyValuePair<string, string>> settings, RunSpec spec)
+    {
+        var placeholders = spec.Arguments.SelectMany(Placeholders.Names).Where(IsVariable)
+            .ToLookup(name => Environment.GetEnvironmentVariable(NameOf(name)), name => $"{{{name}}}");
+        return settings.Select(
+            each => Passwords.Hide($"{each.Key}={placeholders[each.Value].FirstOrDefault(each.Value)}"));
+    }
 
     /// <summary>Lists the settings that switch encryption on or off, without the paths of certificates.</summary>
     private static IEnumerable<string> TlsSettingsOf(StoreSetup store) =>
@@ -114,19 +132,47 @@ internal static class ResolvedSetup
     };
 
     /// <summary>Returns a hash of the user's own description, or an empty string for a bundled store.</summary>
-    private static string Fingerprint(SystemDescription system)
+    private static string HashOf(SystemDescription system)
+    {
+        var values = PartsOf(system).Select(part => $"{part.Path}={part.Text}");
+        return system.Source.Path is null ? ""
+            : Hash(string.Join('\n', values.OrderBy(line => line.Split('=')[0], StringComparer.Ordinal)));
+    }
+
+    /// <summary>
+    /// Returns the fingerprints of the variables that a description reads. A password gets none, and neither does the
+    /// place of the program, because both may change from run to run of a trend.
+    /// </summary>
+    private static IEnumerable<KeyValuePair<string, string>> VariablesOf(SystemDescription system)
+    {
+        var compared = PartsOf(system).Where(part => !part.Path.StartsWith("start.path", StringComparison.Ordinal))
+            .SelectMany(part => Placeholders.Names(part.Text))
+            .Except(system.File?.Secrets.UsedAsPassword.AsEnumerable() ?? []).ToHashSet();
+        return
+            from variable in system.File?.EnvironmentValues ?? []
+            let name = NameOf(variable.Key)
+            select KeyValuePair.Create(
+                name, compared.Contains(variable.Key) ? Fingerprint.Of(name, variable.Value) : RunSetup.NotCompared);
+    }
+
+    /// <summary>Returns the parts of the user's own description that can shape the measurements.</summary>
+    private static IEnumerable<JsonPart> PartsOf(SystemDescription system)
     {
         if (system.File is not { Path: { } path } file)
         {
-            return "";
+            return [];
         }
 
         var whole = JsonPart.Parse(path, file.Text);
         Array.ForEach(NeutralKeys, whole.Remove);
         whole["start"]?.Remove("program");
-        var values = whole.All.Select(part => $"{part.Path}={part.Text}");
-        return Hash(string.Join('\n', values.OrderBy(line => line.Split('=')[0], StringComparer.Ordinal)));
+        return whole.All;
     }
+
+    private static bool IsVariable(string placeholder) =>
+        placeholder.StartsWith(Placeholders.Variable, StringComparison.Ordinal);
+
+    private static string NameOf(string placeholder) => placeholder[Placeholders.Variable.Length..];
 
     private static string Hash(string text) =>
         Convert.ToHexStringLower(SHA256.HashData(Encoding.UTF8.GetBytes(text)))[..8];

@@ -25,8 +25,6 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>True if <c>harness.sh --native</c> would replace the bundled node program with a faster one.</summary>
     public bool OffersNativeNodes { get; init; }
 
-    public IReadOnlyCollection<string> OptionVariables { get; init; } = [];
-
     public TimeProvider Time { get; init; } = TimeProvider.System;
 
     public HostOs Os { get; init; } = HostOs.Current;
@@ -81,9 +79,12 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     /// <summary>Returns the available memory and the free disk space for a directory.</summary>
     public Func<string, MachineCapacity> RoomOf { get; init; } = MachineCapacity.Now;
 
-    /// <summary>Runs a command in the user's shell, given the command and its working directory.</summary>
-    public Func<string, string, CancellationToken, Task<ProgramResult>> Shell { get; init; } =
-        UserCommand.InShellAsync;
+    /// <summary>Runs a command in the user's shell, given the command, its directory and further variables.</summary>
+    public Func<string, string, IReadOnlyDictionary<string, string>?, CancellationToken, Task<ProgramResult>> Shell
+    {
+        get;
+        init;
+    } = UserCommand.InShellAsync;
 
     /// <summary>Additional node arguments, for tests only.</summary>
     public IReadOnlyList<string> TestArguments { get; init; } = [];

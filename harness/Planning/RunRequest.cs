@@ -44,8 +44,7 @@ internal sealed class RunRequest(RunSpec spec, RunContext context)
     public bool SeedGiven => spec.Has(Flags.Seed);
 
     /// <summary>The environment variables that affect the run's measurements.</summary>
-    public RunEnvironment Variables =>
-        new(System, Place.Kind, Place.NodeProgram, spec.Said.Has(Flags.NodeProgram), context.OptionVariables);
+    public RunEnvironment Variables => new(Place.Kind, Place.NodeProgram, spec.Said.Has(Flags.NodeProgram));
 
     /// <summary>
     /// The facts about the store if the request itself determines which nodes faults can hit: the harness starts them,

@@ -73,6 +73,7 @@ internal static class RunExecutor
             CodecKernel = run.System.Facts.Redundancy == Redundancy.ErasureCoding ? CodecKernel.OfClients() : null,
         };
         directory.Write(manifest);
+        new PrivateFiles(directory.RunId).Save(run.Request);
         run.System.Source.Save(directory.In(EarlierRun.DescriptionName));
         view.RunBegins(directory, run.Seed);
         if (run.Store.MayHoldOthersKeys)

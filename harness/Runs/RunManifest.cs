@@ -28,7 +28,7 @@ internal static class RunManifest
             Spec = Stored(run.Request),
             OptionSources = run.Request.Spec.Places,
             Labels = run.Output.Labels,
-            Environment = run.Request.Variables.Current,
+            Environment = run.Request.Variables.Shown,
             Options = OptionTexts(run, keyPrefix).Concat(OwnOptionTexts(run)).ToDictionary(),
             Setup = ResolvedSetup.Of(run.Request, run.Store, workload)
                 .ToDictionary(entry => entry.Key, entry => run.Store.NameTunnels(entry.Value)),
@@ -176,7 +176,8 @@ internal static class RunManifest
             yield return new(Reports.NetworkText.OptionKey, network.ToString());
         }
 
-        var pairs = ResolvedSetup.Texts(run.Place.NamedSettings).Concat(ResolvedSetup.ClientSettingsOf(run.Store));
+        var pairs = ResolvedSetup.Texts(
+            run.Place.NamedSettings.Concat(ResolvedSetup.ClientSettingsOf(run.Store)), run.Request.Spec);
         if (string.Join(", ", pairs.Order(StringComparer.Ordinal)) is { Length: > 0 } settings)
         {
             yield return new("settings", run.Store.NameTunnels(settings));

@@ -38,8 +38,6 @@ internal sealed class SystemSource(SystemFile? file)
     /// <summary>Keeps the description's passwords out of all that this process prints.</summary>
     public void HidePasswords() => Redactor.Learn(file?.Secrets.Certain ?? []);
 
-    public bool HasSecretIn(string text) => file?.Secrets.AreIn(text) ?? false;
-
     /// <summary>Removes the secrets from the logs in a directory, and returns any warnings.</summary>
     public IReadOnlyList<string> RedactLogs(string directory) => file?.Secrets.Redactor.RedactLogs(directory) ?? [];
 }

@@ -14,12 +14,12 @@ public static class AgainCommand
         ("--certificates", "certificates"), ("--app", "app_file"),
     ];
 
-    /// <summary>Returns the shell-quoted command, prefixed with the run's environment variables.</summary>
+    /// <summary>Returns the shell-quoted command, prefixed with the variables that the run depends on.</summary>
     public static string Of(Manifest manifest)
     {
         return string.Join(' ',
             manifest.Environment.OrderBy(v => v.Key, StringComparer.Ordinal)
-                .Select(v => ShellWord.Assignment(v.Key, v.Value))
+                .Select(v => IsHidden(v) ? $"{v.Key}=\"${v.Key}\"" : ShellWord.Assignment(v.Key, v.Value))
                 .Append("harness").Concat(Arguments(manifest).Select(ShellWord.Quote)));
     }
 
@@ -50,6 +50,10 @@ public static class AgainCommand
         return word == option
             || (word.StartsWith(option, StringComparison.Ordinal) && word[option.Length] is '=' or ':');
     }
+
+    /// <summary>Returns true if the value is not recorded, and a shell can refer to the variable by its name.</summary>
+    private static bool IsHidden(KeyValuePair<string, string> variable) =>
+        Fingerprint.Is(variable.Value) && variable.Key.All(c => char.IsAsciiLetterOrDigit(c) || c == '_');
 
     private static void Replace(List<string> words, string option, string value)
     {

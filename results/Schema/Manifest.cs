@@ -49,7 +49,7 @@ public sealed record Manifest
 
     /// <summary>
     /// The environment variables that were set and that affect the harness, the nodes, their runtime or the container
-    /// engine.
+    /// engine. Since 0.12.0, each value but the node program's path is a <see cref="Fingerprint"/>.
     /// </summary>
     public IReadOnlyDictionary<string, string> Environment
     {

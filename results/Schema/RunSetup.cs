@@ -13,6 +13,12 @@ public static class RunSetup
     /// <summary>The name of the fingerprint of the user's store description.</summary>
     public const string Description = "description";
 
+    /// <summary>The value of a description's variable that holds a password or says where the program is.</summary>
+    public const string NotCompared = "not-compared";
+
+    /// <summary>The prefix of the variables that configure the .NET runtime.</summary>
+    public const string RuntimePrefix = "DOTNET_";
+
     /// <summary>The options that name, store, judge or permit a run, and so cannot shape its measurements.</summary>
     private static readonly string[] Neutral =
     [
@@ -74,7 +80,7 @@ public static class RunSetup
     public static IReadOnlyList<string> Differences(params IReadOnlyList<IReadOnlyDictionary<string, string>> setups) =>
     [
         .. setups.SelectMany(setup => setup.Keys).Distinct()
-            .Where(name => setups.Select(setup => setup.GetValueOrDefault(name)).Distinct().Count() > 1)
+            .Where(name => Differ(name, [.. setups.Select(setup => setup.GetValueOrDefault(name)).Distinct()]))
             .Order(StringComparer.Ordinal),
     ];
 
@@ -96,5 +102,31 @@ public static class RunSetup
         var properties = run.WorkloadProperties
             .Where(each => each.Key != "operationcount" && (each.Key, each.Value) != ("insertcount", records));
         return Of(options.Concat(properties));
+    }
+
+    /// <summary>
+    /// Returns true if an entry's distinct values mean different things. Null stands for a setup without the entry.
+    /// Release 0.11.0 recorded some of the values that now have a <see cref="Fingerprint"/>, and omitted the others.
+    /// </summary>
+    private static bool Differ(string name, List<string?> values)
+    {
+        if (values.Contains(NotCompared))
+        {
+            return false;
+        }
+
+        if (!values.Exists(Fingerprint.Is))
+        {
+            return values.Count > 1;
+        }
+
+        var hasDefault = name.StartsWith("--", StringComparison.Ordinal)
+            || name.StartsWith(RuntimePrefix, StringComparison.Ordinal);
+        var comparable =
+            from value in values
+            let lacksPassword = name == "--trigger" && value?.Contains("{env:", StringComparison.Ordinal) == true
+            where value is null ? hasDefault : !lacksPassword
+            select value is null || Fingerprint.Is(value) ? value : Fingerprint.Of(name, value);
+        return comparable.Distinct().Count() > 1;
     }
 }

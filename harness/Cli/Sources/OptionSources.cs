@@ -73,7 +73,7 @@ internal static class OptionSources
         }
     }
 
-    public static IEnumerable<(string Name, Flag Flag)> Variables(CliCommand command) =>
+    private static IEnumerable<(string Name, Flag Flag)> Variables(CliCommand command) =>
         from flag in command.Flags
         where !flag.IsHidden && flag != Flags.NodeProgram // TESTBED_NODE_PROGRAM applies only to built-in stores.
         from name in flag.Variables

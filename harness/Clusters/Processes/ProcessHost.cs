@@ -10,6 +10,7 @@ using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Clusters.Processes;
 
@@ -61,7 +62,10 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
     private string? _version;
 
     public IReadOnlyDictionary<string, string> Facts => Launcher.Program is not { } program ? []
-        : new Dictionary<string, string> { ["program"] = program, ["version"] = _version ?? "" };
+        : new Dictionary<string, string>
+        {
+            ["program"] = WithoutVariables(program), ["version"] = options.System.Redact(_version ?? ""),
+        };
 
     public IReadOnlyList<string> Notes
     {
@@ -245,6 +249,13 @@ internal sealed class ProcessHost(ClusterOptions options, INodeProbe? probe = nu
         await (_relay?.DisposeAsync() ?? default);
         _reaper?.Dispose();
         _reservation.Dispose();
+    }
+
+    /// <summary>Hides the parts of a path that come from the environment. Two builds must still differ.</summary>
+    private string WithoutVariables(string program)
+    {
+        var shown = options.System.Redact(program);
+        return shown == program ? program : $"{shown} ({Fingerprint.Of("program", program)})";
     }
 
     private string DataOf(int node) => Path.Combine(DataDirectory, LinkPlan.NodeName(node));

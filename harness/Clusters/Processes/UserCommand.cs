@@ -44,17 +44,19 @@ internal static class UserCommand
     private static readonly TimeSpan DrainTime = TimeSpan.FromMilliseconds(500);
 
     /// <summary>Runs a command line in the user's shell. See <see cref="RunAsync"/>.</summary>
-    public static Task<ProgramResult> InShellAsync(string command, string directory, CancellationToken stop)
+    public static Task<ProgramResult> InShellAsync(
+        string command, string directory, IReadOnlyDictionary<string, string>? variables, CancellationToken stop)
     {
-        if (OperatingSystem.IsWindows())
+        // cmd.exe does not understand the way in which .NET quotes a list of arguments.
+        var info = OperatingSystem.IsWindows()
+            ? new ProcessStartInfo("cmd.exe", $"/d /s /c \"{command}\"") { CreateNoWindow = true }
+            : OnUnix([ShellFor(Environment.GetEnvironmentVariable("SHELL")), "-c", command]);
+        foreach (var (name, value) in variables?.AsEnumerable() ?? [])
         {
-            // cmd.exe does not understand the way in which .NET quotes a list of arguments.
-            var info = new ProcessStartInfo("cmd.exe", $"/d /s /c \"{command}\"") { CreateNoWindow = true };
-            return RunAsync(info, directory, stop);
+            info.Environment[name] = value;
         }
 
-        var shell = ShellFor(Environment.GetEnvironmentVariable("SHELL"));
-        return RunAsync(OnUnix([shell, "-c", command]), directory, stop);
+        return RunAsync(info, directory, stop);
     }
 
     /// <summary>Returns the account's login shell if that runs commands, and otherwise the system's shell.</summary>

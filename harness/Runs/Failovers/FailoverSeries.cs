@@ -363,12 +363,16 @@ internal sealed class FailoverSeries(
 
         var how = result.Failure ?? "succeeded, but " + NoSuccessor();
         var although = Round.Successor is null ? "" : $", although {Takeover}";
-        var failure = $"the trigger {how}{although}; {result.Output}";
+        var failure = $"the trigger {how}{although}{result.Advice}";
         _remedy = "run the trigger by hand, and check that it moves the primary";
         await FinishAsync(record with { IsRefuted = true, Evidence = failure });
         if (result.Failure is not null)
         {
             _attempts.Remove(_round, out _uncounted);
+        }
+        else
+        {
+            Tell($"the trigger changed nothing; {result.Output}");
         }
 
         return failure;
@@ -386,7 +390,8 @@ internal sealed class FailoverSeries(
             var end = await command;
             _executor.Update(open with
             {
-                State = FaultState.Healed, HealRequestedNanos = requested, HealedNanos = Now, HealEvidence = end.Output,
+                State = FaultState.Healed, HealRequestedNanos = requested, HealedNanos = Now,
+                HealEvidence = $"the command {end.Failure ?? "succeeded"}",
             });
         }
     }
@@ -397,7 +402,7 @@ internal sealed class FailoverSeries(
         var result = await trigger.RunAsync(cancel);
         if (result.Failure is not null)
         {
-            Tell($"the trigger {result.Failure}; {result.Output}");
+            Tell($"the trigger {result.Failure}; {result.Output}{result.Advice}");
         }
 
         return result;

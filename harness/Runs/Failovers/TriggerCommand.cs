@@ -12,10 +12,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Runs.Failovers;
 
 /// <param name="Failure">A clause that says how the command failed, or null if it succeeded.</param>
-/// <param name="Output">A clause that quotes the end of its output.</param>
-internal sealed record TriggerResult(string? Failure, string Output);
+/// <param name="Output">A clause that quotes the end of its output. It may hold secrets, so it is never saved.</param>
+internal sealed record TriggerResult(string? Failure, string Output)
+{
+    /// <summary>A further clause on what to do, with its separator, or an empty string.</summary>
+    public string Advice { get; init; } = "";
+}
 
-/// <summary>Runs the command of <c>--trigger</c>, and appends its output to a log without passwords.</summary>
+/// <summary>Runs the command of <c>--trigger</c>, and logs its output where only the user can read it.</summary>
 internal sealed class TriggerCommand(
     FaultSettings faults, SystemDescription system, RunContext context, RunDirectory directory)
 {
@@ -26,6 +30,7 @@ internal sealed class TriggerCommand(
     private static readonly TimeSpan Grace = TimeSpan.FromSeconds(10);
 
     private readonly string _command = Passwords.ExpandCommand(faults.Trigger ?? "");
+    private readonly PrivateFiles _files = new(directory.RunId);
 
     /// <summary>True once a run of the command has failed, which ends the series.</summary>
     public bool HasFailed { get; private set; }
@@ -40,10 +45,10 @@ internal sealed class TriggerCommand(
             new TimeLimit(TimeSpan.FromTicks(wait / TimeSpan.NanosecondsPerTick), context.Time, grace.Token);
         try
         {
-            var result = await context.Shell(_command, context.DirectoryPath, limit.Token);
+            var result = await context.Shell(_command, context.DirectoryPath, system.File?.LoginVariables, limit.Token);
             var end = result.IsStopped ? "stopped" : FormattableString.Invariant($"exit code {result.ExitCode}");
-            var output = Redact(result.Output + result.Errors);
-            new DiskGuard().Try(() => Log($"$ {Redact(_command)}\n{output}\n{end}\n"));
+            var output = OutputFilter.Apply(system.Redact(ColourCodes.Strip(result.Output + result.Errors)));
+            _files.Log($"$ {_command}\n{output}\n{end}\n");
             var failure = result switch
             {
                 { IsEndless: true } => $"was stopped, because {ProgramRun.Endless}",
@@ -54,7 +59,7 @@ internal sealed class TriggerCommand(
             };
             HasFailed = failure is not null;
             var advice = result.IsStopped ? "; check that all nodes run" : "";
-            return new TriggerResult(failure, Quote(output) + advice);
+            return new TriggerResult(failure, Quote(output)) { Advice = advice };
         }
         catch (UsageException e)
         {
@@ -63,7 +68,7 @@ internal sealed class TriggerCommand(
         }
     }
 
-    private static string Quote(string output)
+    private string Quote(string output)
     {
         var lines = output.Split('\n', StringSplitOptions.TrimEntries | StringSplitOptions.RemoveEmptyEntries);
         if (lines.Length == 0)
@@ -73,18 +78,6 @@ internal sealed class TriggerCommand(
 
         var end = TableLayout.Printable(string.Join(" / ", lines.TakeLast(ShownLines)));
         return lines.Length <= ShownLines && end.Length <= ShownChars ? $"it printed '{end}'"
-            : $"its output in logs/trigger.log ends with '{end[Math.Max(0, end.Length - ShownChars)..]}'";
-    }
-
-    private string Redact(string text)
-    {
-        var own = new Redactor(Passwords.In(_command, Passwords.CommandOption), Passwords.Hidden);
-        return OutputFilter.Apply(system.Redact(own.Redact(ColourCodes.Strip(text))));
-    }
-
-    private void Log(string text)
-    {
-        Directory.CreateDirectory(directory.LogDirectory);
-        File.AppendAllText(Path.Combine(directory.LogDirectory, "trigger.log"), text);
+            : $"its output in {_files.TriggerLog} ends with '{end[Math.Max(0, end.Length - ShownChars)..]}'";
     }
 }

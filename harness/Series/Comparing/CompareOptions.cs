@@ -196,9 +196,9 @@ internal sealed record CompareOptions
 
     private static IEnumerable<string> IdentityOf(RunRequest run) =>
     [
-        .. ResolvedSetup.WithSubject(run), run.System.Source.Expand(), Environment.MachineName,
+        .. ResolvedSetup.WithSubject(run), run.System.File?.Text ?? "", Environment.MachineName,
         .. run.Thresholds.All.Select(limit => limit.Text), DurationText.Format(run.Load.MaxLagNanos),
-        .. run.Variables.Current.Select(pair => $"{pair.Key}={pair.Value}"),
+        .. run.Variables.Shown.Select(pair => $"{pair.Key}={pair.Value}"),
         .. StoreIdentity.FilesOf(run.System, run.Place.NodeProgram, run.Faults.UpgradeTo),
     ];
 

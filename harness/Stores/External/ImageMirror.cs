@@ -3,8 +3,10 @@ namespace Testbed.Harness.Stores.External;
 /// <summary>Applies <c>TESTBED_REGISTRY</c>, the mirror from which every image is pulled.</summary>
 internal static class ImageMirror
 {
+    public const string Variable = "TESTBED_REGISTRY";
+
     /// <summary>Returns the name under which an image is pulled.</summary>
-    public static string NameOf(string image) => NameOf(image, Environment.GetEnvironmentVariable("TESTBED_REGISTRY"));
+    public static string NameOf(string image) => NameOf(image, Environment.GetEnvironmentVariable(Variable));
 
     internal static string NameOf(string image, string? mirror)
     {

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Testbed.Clients;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Stores.Syntax;
 using Testbed.Reports;
@@ -8,8 +7,8 @@ namespace Testbed.Harness.Stores.Redaction;
 
 /// <summary>
 /// Finds the passwords in the value of an option. They are recognized by their position, so that a password such as
-/// "postgres" does not garble the rest of a command. The option decides the syntax: a shell command, an HTTP request,
-/// or else a URL, connection string or setting.
+/// "postgres" does not garble the rest of a command. The option decides the syntax: an HTTP request, or else a URL,
+/// connection string or setting. A shell command may hold a secret anywhere, so it is hidden as a whole.
 /// </summary>
 internal static partial class Passwords
 {
@@ -22,6 +21,9 @@ internal static partial class Passwords
     /// <summary>The text that replaces a password.</summary>
     public const string Hidden = "{" + Placeholder + "}";
 
+    /// <summary>The text that replaces the command of <c>--trigger</c>.</summary>
+    public const string HiddenCommand = "{" + Placeholders.Variable + CommandVariable + "}";
+
     /// <summary>The pattern for the end of a secret's name in a request's query or body.</summary>
     public const string NameInRequest =
         Secrets.Name + "|key|auth|authorization|jwt|bearer|sig|signature|session|sess(?:ion)?[-_]?id|sid|cookie|ticket|credentials?";
@@ -30,25 +32,19 @@ internal static partial class Passwords
     public const string Token =
         @"(?<![\w.%~+-])(?=[\w.%~+-]*?(?=[A-Za-z0-9]{16})(?=[A-Za-z]*\d)\d*[A-Za-z])[\w.%~+-]+=*";
 
-    /// <summary>A shell word without its quotes. References to variables and files are no passwords.</summary>
-    private const string ShellValue = """(?:'(?<value>[^']+)'|"(?![$`])(?<value>[^"]+)"|(?![$`'"])(?<value>[^\s;|&'"]+))""";
-
+    private const string CommandVariable = "TESTBED_TRIGGER";
     private const string Keyword = @"(?:[\w.-]*" + Secrets.Name + "|pwd|psw)";
     private const RegexOptions Options =
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant | RegexOptions.Singleline;
 
-    // In order: a URL's user:password@, a variable or option with a telling name, and the short options of the
-    // stores' tools, sshpass and curl.
-    private static readonly Lazy<Regex> InCommand = new(() => new(
-        @"://[^:/\s@]*:(?!\$)(?<value>[^\s/]+)@"
-        + @"|(?<=(?i:" + Secrets.Name + @")=|\s--(?i:[\w-]*" + Secrets.Name + @")\s+|\b(?:Bearer|Basic)\s+|"
-        + string.Join('|', KnownServer.All.SelectMany(server => server.ToolPasswords))
-        + @"|\bsshpass\s+-p\s*|\s(?:-u[\s=]*|--user[\s=]+)[\w.-]+:)" + ShellValue
-        + @"|\s(?:-u|--user)[\s=]+['""][\w.-]+:(?!\$)(?<value>[^'""]+)"));
-
     /// <summary>Replaces the passwords in one argument, such as a URL or <c>db.passwd=secret</c>.</summary>
     public static string Hide(string argument, string? option = null)
     {
+        if (option == CommandOption)
+        {
+            return HideCommand(argument);
+        }
+
         foreach (var (index, found) in Find(argument, option).Index().Reverse())
         {
             // A request's secrets differ from the database's password, so each gets its own .http variable.
@@ -105,19 +101,36 @@ internal static partial class Passwords
             $"an option uses {text}, because runs save no passwords; set the environment variable {variable}");
     }
 
-    /// <summary>Restores a saved command. Throws <see cref="UsageException"/> if the variable is not set.</summary>
-    public static string ExpandCommand(string command) => command.Contains(Hidden, StringComparison.Ordinal)
-        ? command.Replace(Hidden, Expand(Hidden), StringComparison.Ordinal)
-        : command;
+    /// <summary>Restores a saved command. Throws <see cref="UsageException"/> if a variable is not set.</summary>
+    public static string ExpandCommand(string command)
+    {
+        UsageException.ThrowIf(
+            command == HiddenCommand && Environment.GetEnvironmentVariable(CommandVariable) is null or "",
+            "results do not hold the command of a trigger, since it may have secrets; give it with --trigger COMMAND");
+
+        // Releases before 0.12.0 saved a command with a placeholder for its password.
+        return command.Contains(Hidden, StringComparison.Ordinal)
+            ? command.Replace(Hidden, Expand(Hidden), StringComparison.Ordinal) : Expand(command);
+    }
 
     /// <summary>Returns false if the value of <c>--app</c> is the path of a file.</summary>
     public static bool IsRequest(string argument) => Request().IsMatch(argument);
 
+    /// <summary>Replaces a command. The argument may also be the option's name, alone or before the command.</summary>
+    private static string HideCommand(string argument)
+    {
+        if (argument == CommandOption)
+        {
+            return argument;
+        }
+
+        var start = AgainCommand.IsOption(argument, CommandOption) ? CommandOption.Length + 1 : 0;
+        return Reference().IsMatch(argument[start..]) ? argument : argument[..start] + HiddenCommand;
+    }
+
     /// <summary>Returns the places of the passwords. A reference to a variable is no password.</summary>
     private static IEnumerable<Group> Find(string argument, string? option) => option switch
     {
-        CommandOption => InCommand.Value.Matches(argument).Select(match => match.Groups["value"])
-            .Where(found => found.Value != Hidden),
         RequestOption when !IsRequest(argument) => [],
         RequestOption => InRequest().Matches(argument).Where(found => !HttpReference().IsMatch(found.Value)),
         _ => PositionsIn(argument).Matches(argument).Where(found => !Reference().IsMatch(found.Value)),

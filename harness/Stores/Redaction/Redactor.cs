@@ -82,7 +82,8 @@ internal sealed class Redactor : OutputFilter
     /// <summary>Keeps the passwords in an option's value out of the command's output.</summary>
     public static void LearnFrom(string argument, string? option)
     {
-        if (Current is not Redactor filter)
+        // A command is never put into a result, and one such as "true" must not be replaced wherever it occurs.
+        if (Current is not Redactor filter || option == Passwords.CommandOption)
         {
             return;
         }

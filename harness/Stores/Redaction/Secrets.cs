@@ -51,10 +51,10 @@ internal sealed partial class Secrets
             _found.Add((value, name, Certainty.Literal));
         }
 
-        var usedAsPassword = passwords.SelectMany(Placeholders.Names).ToHashSet();
+        UsedAsPassword = passwords.SelectMany(Placeholders.Names).ToHashSet();
         foreach (var (name, value) in variables.Where(variable => variable.Value.Length > 0))
         {
-            if (usedAsPassword.Contains(name) || IsSecretName(name))
+            if (UsedAsPassword.Contains(name) || IsSecretName(name))
             {
                 _found.Add((value, name, Certainty.Certain));
             }
@@ -78,6 +78,9 @@ internal sealed partial class Secrets
 
     /// <summary>Hides every possible secret in a message or log.</summary>
     public Redactor Redactor { get; }
+
+    /// <summary>The names of the placeholders that stand where the description has a password.</summary>
+    public IReadOnlySet<string> UsedAsPassword { get; }
 
     /// <summary>The passwords with their placeholders, without the other variables' values.</summary>
     public IEnumerable<KeyValuePair<string, string>> Certain => AtLeast(Certainty.Certain);

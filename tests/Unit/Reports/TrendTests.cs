@@ -78,6 +78,35 @@ public sealed class TrendTests : IDisposable
     }
 
     [Theory]
+    [InlineData("SYNC", "always", "always", true)]
+    [InlineData("SYNC", "always", "never", false)]
+    [InlineData("JAVA_OPTS", null, "-XX:+UseZGC", true)]
+    [InlineData("DOTNET_gcServer", "1", "1", true)]
+    [InlineData("DOTNET_gcServer", null, "1", false)]
+    [InlineData("--trigger", "sh -c \"a; b=c\"", "sh -c \"a; b=c\"", true)]
+    [InlineData("--trigger", "redis-cli -a {env:TESTBED_PASSWORD} failover", "redis-cli -a hunter2 failover", true)]
+    [InlineData("--trigger", "one", "other", false)]
+    [InlineData("--trigger", null, "other", false)]
+    public void A_trend_that_has_values_as_typed_continues_with_their_fingerprints(
+        string name, string? before, string now, bool continues)
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50, change: m => With(m, before)));
+
+        Exception? refusal = Record.Exception(
+            () => TrendReport.Add(file, Save(2, 50, change: m => With(m, Fingerprint.Of(name, now)))));
+
+        Assert.Equal(continues ? null : typeof(ResultsException), refusal?.GetType());
+
+        Manifest With(Manifest m, string? value) =>
+            value is null ? m : m with { Setup = new Dictionary<string, string>(m.Setup!) { [name] = value } };
+    }
+
+    [Fact]
+    public void A_fingerprint_is_the_same_on_every_machine_and_in_every_release() =>
+        Assert.Equal("hidden:3468", Fingerprint.Of("JAVA_OPTS", "-XX:+UseZGC"));
+
+    [Theory]
     [InlineData(500, "in 500 runs")]
     [InlineData(700, "in the last 500 of 700 runs")]
     public void A_long_trend_says_how_many_of_its_runs_were_read(int runs, string phrase) =>

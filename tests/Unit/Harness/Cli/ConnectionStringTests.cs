@@ -336,10 +336,10 @@ public sealed class ConnectionStringTests : IDisposable
         var variables = new Hashtable
         {
             ["TESTBED_PASSWORD"] = "a", ["TESTBED_SECRET_1"] = "b", ["TESTBED_URL"] = "redis://:c@h",
-            ["TESTBED_MINE"] = Password, ["TESTBED_KERNEL"] = "scalar",
+            ["TESTBED_MINE"] = Password, ["TESTBED_SIMD"] = "scalar",
         };
 
-        Assert.Equal(["TESTBED_KERNEL"], _cli.Captured!.Variables.Among(variables).Keys);
+        Assert.Equal(["TESTBED_SIMD"], _cli.Captured!.Variables.Among(variables).Keys);
     }
 
     [Fact]

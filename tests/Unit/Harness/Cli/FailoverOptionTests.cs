@@ -1,6 +1,6 @@
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Stores.Redaction;
+using Testbed.Harness.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -8,8 +8,6 @@ namespace Testbed.Tests.Unit.Cli;
 
 public sealed class FailoverOptionTests : IDisposable
 {
-    private const string Hidden = "{env:TESTBED_PASSWORD}";
-
     private readonly CliRun _cli = new();
 
     public void Dispose() => _cli.Dispose();
@@ -101,27 +99,40 @@ public sealed class FailoverOptionTests : IDisposable
     }
 
     [Theory]
-    [InlineData("redis-cli -p 6379 -a PW failover")]
-    [InlineData("docker exec db valkey-cli --pass 'PW' failover")]
-    [InlineData("PGPASSWORD=PW psql -h db -c 'select pg_promote()'")]
-    [InlineData("mariadb -h db -uroot -pPW -e 'stop slave'")]
-    [InlineData("mongosh -u root -p \"PW\" --eval 'rs.stepDown()'")]
-    [InlineData("mongosh mongodb://root:PW@db/admin --eval 'rs.stepDown()'")]
-    [InlineData("etcdctl --user=root:PW move-leader 1; sleep 1")]
-    [InlineData("curl -u 'admin:PW' -H 'Authorization: Bearer PW' localhost/switchover")]
-    [InlineData("curl -uadmin:PW -H 'Authorization: Basic PW' localhost/switchover")]
-    [InlineData("sshpass -p PW ssh db reboot")]
-    [InlineData("tool --password=PW --api-key PW --force")]
-    [InlineData("PGPASSWORD=$SECRET psql -p 5432; redis-cli -a \"$SECRET\" -p 1 failover; docker ps -a -q")]
-    public async Task A_trigger_is_saved_without_its_passwords_and_otherwise_unchanged(string pattern)
+    [InlineData("--trigger", "curl -H 'X-Any: k7Qp2mZ9' db/switchover")]
+    [InlineData("--trigger=./switch k7Qp2mZ9")]
+    [InlineData("--trigger:./switch k7Qp2mZ9")]
+    public async Task A_trigger_is_run_as_typed_and_never_saved(params string[] option)
     {
-        var command = pattern.Replace("PW", "s3cret", StringComparison.Ordinal);
-        var saved = pattern.Replace("PW", Hidden, StringComparison.Ordinal);
-
-        Assert.Equal(0, await _cli.Run("run", "--system", "raft", "--trigger", command));
+        Assert.Equal(0, await _cli.Run(["run", "--system", "raft", .. option]));
 
         var run = _cli.Captured!;
-        Assert.Equal((command, saved, saved), (run.Faults.Trigger, run.Output.Argv[^1], run.Spec.Arguments.Last()));
-        Assert.Equal(saved, Passwords.Hide(saved, "--trigger"));
+        Assert.Contains("k7Qp2mZ9", run.Faults.Trigger, StringComparison.Ordinal);
+        Assert.All(
+            [run.Output.Argv[^1], run.Spec.Arguments.Last()],
+            saved => Assert.Matches("^(--trigger[=:])?{env:TESTBED_TRIGGER}$", saved));
+        Assert.True(Fingerprint.Is(ResolvedSetup.Of(run)["--trigger"]));
+    }
+
+    [Theory]
+    [InlineData(true, "rerun latest --yes", "./switch k7Qp2mZ9")]
+    [InlineData(false, "rerun latest --yes", null)]
+    [InlineData(false, "rerun latest --trigger mine", "mine")]
+    public async Task A_rerun_finds_the_trigger_only_for_the_owner(bool isOwner, string line, string? command)
+    {
+        await _cli.Run("run", "--system", "raft", "--trigger", "./switch k7Qp2mZ9");
+        var first = _cli.Captured!;
+        var stored = RunDirectory.Create(
+            Path.Combine(_cli.DirectoryPath, "results", "runs"), DateTimeOffset.UnixEpoch, "raft", "set", "failovers1");
+        stored.Write(RunManifest.Build(first.Plan(), stored.RunId, DateTimeOffset.UnixEpoch, ""));
+        stored.Write(Sample.Summary(stored.RunId, complete: true));
+        var files = new PrivateFiles(isOwner ? stored.RunId : stored.RunId + "-elsewhere");
+        files.Save(first);
+
+        var exitCode = await _cli.Run(line.Split(' '));
+        Directory.Delete(files.DirectoryPath, recursive: true);
+
+        Assert.Equal(command, exitCode == 0 ? _cli.Captured!.Faults.Trigger : null);
+        Assert.Equal(command is null, _cli.Error.Contains("give it with --trigger", StringComparison.Ordinal));
     }
 }

@@ -1,3 +1,4 @@
+using System.Text.Json;
 using Testbed.Harness;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
@@ -126,19 +127,25 @@ public sealed class SetupTests : IDisposable
     }
 
     [Theory]
-    [InlineData("SETUP_TEST_SYNC", "always", true)]
-    [InlineData("SETUP_TEST_HOME", "/opt/store", false)]
-    [InlineData("SETUP_TEST_PASSWORD", "hunter2", false)]
-    public async Task A_variable_of_a_description_counts_unless_it_is_a_place_or_a_secret(
-        string name, string value, bool counts)
+    [InlineData(""" "start": { "program": "a", "arguments": ["@"] } """, "plum42tree", true)]
+    [InlineData(""" "start": { "program": "a", "environment": { "JAVA_OPTS": "@" } } """, "-XX:+UseZGC", true)]
+    [InlineData(""" "start": { "program": "a", "arguments": ["--requirepass", "@"] } """, "hunter2", false)]
+    [InlineData(""" "start": { "program": "@/server" } """, "/opt/store", false)]
+    public async Task A_variable_of_a_description_is_never_saved_and_counts_unless_it_is_a_password_or_the_build(
+        string keys, string value, bool counts)
     {
-        Environment.SetEnvironmentVariable(name, value);
-        Write("mine.json", $$"""{ "promises": "linearizable", "client": "resp", "start": { "program": "a", "arguments": ["{env:{{name}}}"] } }""");
+        const string name = "SETUP_TEST_VALUE";
+        var described = keys.Replace("@", $"{{env:{name}}}", StringComparison.Ordinal);
+        Write("mine.json", $$"""{ "promises": "linearizable", "client": "resp", {{described}} }""");
 
-        var setup = ResolvedSetup.Of(await RequestAsync("--system mine.json"));
-
-        Assert.Equal(counts ? value : null, setup.GetValueOrDefault(name));
+        await AssertHiddenAsync("--system mine.json", name, value, counts ? [name] : []);
     }
+
+    [Theory]
+    [InlineData("--system redis --setting rewrite-size={env:SETUP_TEST_SETTING}", "SETUP_TEST_SETTING", "--setting")]
+    [InlineData("--system postgres --client-setting database={env:SETUP_TEST_NAME}", "SETUP_TEST_NAME", "--client-setting")]
+    public Task A_variable_of_an_option_is_never_saved_and_counts(string options, string variable, string entry) =>
+        AssertHiddenAsync(options, variable, "plum42tree", [entry]);
 
     [Theory]
     [InlineData("--clients 1", "--clients differs: 64 / 1")]
@@ -167,6 +174,24 @@ public sealed class SetupTests : IDisposable
         var found = Comparability.Of([await FinishedAsync("-P one")], [await FinishedAsync("-P other")]);
 
         Assert.Equal(refusals, found.Refusals.Count);
+    }
+
+    /// <summary>Checks that a manifest lacks a variable's value, and which entries differ for another value.</summary>
+    private async Task AssertHiddenAsync(string options, string variable, string value, string[] differences)
+    {
+        var first = await ManifestAsync(value);
+        var again = await ManifestAsync(value);
+        var changed = await ManifestAsync(value + "2");
+
+        Assert.DoesNotContain(value.Split('+')[^1], JsonSerializer.Serialize(first), StringComparison.Ordinal);
+        Assert.Empty(RunSetup.Differences(first.Setup!, again.Setup!));
+        Assert.Equal(differences, RunSetup.Differences(first.Setup!, changed.Setup!));
+
+        async Task<Manifest> ManifestAsync(string text)
+        {
+            Environment.SetEnvironmentVariable(variable, text);
+            return RunManifest.Build((await RequestAsync(options)).Plan(), "run", DateTimeOffset.UnixEpoch, "");
+        }
     }
 
     private static (string Value, string Beside) SampleOf(Flag flag)

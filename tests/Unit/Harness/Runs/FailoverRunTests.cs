@@ -40,7 +40,12 @@ public sealed class FailoverRunTests : IDisposable
         _store = new MemoryStore(_host, _time) { Serves = () => Leader() is not null, IsLinearizable = false };
     }
 
-    public void Dispose() => _results.Dispose();
+    public void Dispose()
+    {
+        var kept = Directory.GetDirectories(_results.FullPath).Select(run => new PrivateFiles(run).DirectoryPath);
+        kept.Where(Directory.Exists).ToList().ForEach(directory => Directory.Delete(directory, recursive: true));
+        _results.Dispose();
+    }
 
     [Fact]
     public void Each_failover_has_a_successor_and_the_length_of_its_outage()
@@ -634,7 +639,7 @@ public sealed class FailoverRunTests : IDisposable
     }
 
     [Fact]
-    public void A_trigger_that_times_out_keeps_its_output_without_passwords()
+    public void A_trigger_that_times_out_keeps_its_output_for_the_owner()
     {
         _shell = async (command, stop) =>
         {
@@ -644,9 +649,10 @@ public sealed class FailoverRunTests : IDisposable
 
         var run = Run("--trigger=redis-cli -a hunter2 failover", "--failover-wait=10s");
 
-        var log = Directory.GetFiles(_results.FullPath, "trigger.log", SearchOption.AllDirectories)[0];
+        var files = new PrivateFiles(run.Run.Manifest.RunId);
         Assert.Contains("did not finish within", run.Summary.VerdictReason, StringComparison.Ordinal);
-        Assert.EndsWith("running redis-cli -a {env:TESTBED_PASSWORD} failover\nstopped\n", File.ReadAllText(log), StringComparison.Ordinal);
+        Assert.EndsWith("running redis-cli -a hunter2 failover\nstopped\n", File.ReadAllText(files.TriggerLog), StringComparison.Ordinal);
+        Assert.Equal(0, OperatingSystem.IsWindows() ? 0 : (int)File.GetUnixFileMode(files.DirectoryPath) & 0b111_111);
     }
 
     [Theory]
@@ -683,18 +689,18 @@ public sealed class FailoverRunTests : IDisposable
     [Theory]
     [InlineData(0, "succeeded, but nobody took over from n0 within 30s")]
     [InlineData(7, "failed with exit code 7")]
-    public void A_failing_or_idle_trigger_is_void_and_its_output_is_shown_without_passwords(int code, string how)
+    public void A_failing_or_idle_trigger_is_void_and_only_the_terminal_shows_its_output(int code, string how)
     {
-        _shell = (command, _) => Task.FromResult(new ProgramResult(code, "", "cannot run " + command));
+        _shell = (_, _) => Task.FromResult(new ProgramResult(code, "", "plum42tree"));
 
-        var run = Run("--trigger=redis-cli -a hunter2 failover");
+        var run = Run("--trigger=curl -H 'X-Any: k7Qp2mZ9'");
 
         Assert.Equal(CauseKind.NoFailover, Assert.Single(VerdictTable.Deciding(run.Summary.Causes)).Kind);
         Assert.Contains(how, run.Summary.VerdictReason, StringComparison.Ordinal);
-        Assert.Contains("cannot run redis-cli -a {env:TESTBED_PASSWORD} failover", run.Summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Single(_view.Events, each => each.Text.Contains("plum42tree", StringComparison.Ordinal));
         Assert.All(
-            Directory.GetFiles(run.DirectoryPath, "*", SearchOption.AllDirectories),
-            file => Assert.DoesNotContain("hunter2", File.ReadAllText(file), StringComparison.Ordinal));
+            Directory.GetFiles(run.DirectoryPath, "*", SearchOption.AllDirectories).Select(File.ReadAllText),
+            text => Assert.DoesNotMatch("curl|k7Qp2mZ9|plum42tree", text));
     }
 
     [Theory]
@@ -757,7 +763,7 @@ public sealed class FailoverRunTests : IDisposable
 
         var context = new RunContext(_results.FullPath, _results.FullPath, Seed: 7)
         {
-            Time = _time, Shell = (command, _, stop) => _shell(command, stop),
+            Time = _time, Shell = (command, _, _, stop) => _shell(command, stop),
         };
         var request = RunResolver.Resolve(spec, context).WithoutReport();
         var run = _time.Run(() => RunExecutor.MakeAsync(request, _view, _ => _host, CancellationToken.None));

@@ -22,8 +22,6 @@ public sealed class RedactorTests
         ("--nodes", "jdbc:mysql://db/shop?user=me&password=§"), ("--nodes", "me:§@tcp(db:3306)/shop"),
         ("--nodes", "Host=db;Username=me;Password=§;Database=shop"), ("--nodes", "host=db password=§ user=me"),
         ("--nodes", "db:6379,password=§,ssl=false"), ("--setting", "requirepass=§"), ("-p", "db.passwd=§"),
-        ("--trigger", "redis-cli -a § failover"), ("--trigger", "PGPASSWORD='§' psql -c 'select 1'"),
-        ("--trigger", "mysql -p§ -e 'stop replica'"), ("--trigger", "curl -u me:§ http://db/switchover"),
         ("--app", "http://me:§@web/orders"), ("--app", "POST http://web/orders?token=§&n=1"),
     ];
 
