@@ -18,6 +18,7 @@ internal static class KubeRights
         ("services", ["create", "delete", "list"]),
         ("persistentvolumeclaims", ["create", "delete", "list"]),
         ("secrets", ["create", "delete", "list"]),
+        ("networkpolicies.networking.k8s.io", ["create"]),
     ];
 
     /// <summary>Returns the permissions that the user lacks, such as <c>create pods/exec</c>.</summary>
@@ -57,6 +58,7 @@ internal static class KubeRights
             ("pods/portforward", _) => !options.Kube.IsDirect(options.NodeAccess),
             ("persistentvolumeclaims", _) => NodePods.KeepsData(options),
             ("secrets", _) => options.Certificates is not null,
+            ("networkpolicies.networking.k8s.io", _) => options.System.BuiltIn is null,
             _ => true,
         });
 

@@ -213,7 +213,13 @@ internal sealed class KubernetesHost(ClusterOptions options) : INodeHost
         }
 
         var ports = NodePods.PortsOf(options, launch);
-        return await Task.WhenAll(names.Select(name => _access!.ServeAsync(_id, name, labels, ports)));
+        var hosts = await Task.WhenAll(names.Select(name => _access!.ServeAsync(_id, name, labels, ports)));
+        if (options.System.BuiltIn is null)
+        {
+            await _access!.FenceAsync(_id);
+        }
+
+        return hosts;
     }
 
     private void See(V1Pod pod, bool isGone)

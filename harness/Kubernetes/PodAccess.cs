@@ -1,3 +1,5 @@
+using System.Net;
+using System.Net.NetworkInformation;
 using k8s;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
@@ -32,6 +34,22 @@ internal sealed class PodAccess(KubeApi api, KubePlace place, string chosen) : I
         string cluster, string name, IReadOnlyDictionary<string, string> labels, IEnumerable<int> ports) =>
         (await KubeApi.CallAsync(c => api.Client.CoreV1.CreateNamespacedServiceAsync(
             PodSpecs.Service(cluster, name, labels, ports), api.Namespace, cancellationToken: c))).Spec.ClusterIP;
+
+    /// <summary>
+    /// Keeps other workloads away from an external store. Call this once the cluster has a Service. Throws
+    /// <see cref="KubeException"/>.
+    /// </summary>
+    public async Task FenceAsync(string cluster)
+    {
+        var services = await KubeApi.CallAsync(c => api.Client.CoreV1.ListNamespacedServiceAsync(
+            api.Namespace, labelSelector: KubeLabels.Selector(cluster), cancellationToken: c));
+        var own = NetworkInterface.GetAllNetworkInterfaces()
+            .SelectMany(card => card.GetIPProperties().UnicastAddresses, (_, unicast) => unicast.Address)
+            .Where(address => IsDirect && !IPAddress.IsLoopback(address) && !address.IsIPv6LinkLocal);
+        var policy = PodSpecs.Fence(cluster, services.Items[0].Metadata, own);
+        await KubeApi.CallAsync(c => api.Client.NetworkingV1.CreateNamespacedNetworkPolicyAsync(
+            policy, api.Namespace, cancellationToken: c));
+    }
 
     /// <summary>Returns the host:port for connecting to a Pod's port, opening a tunnel if necessary.</summary>
     public string WayTo(string pod, string host, int port)

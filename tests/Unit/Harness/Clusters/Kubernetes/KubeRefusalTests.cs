@@ -143,8 +143,9 @@ public sealed class KubeRefusalTests
             .Select(line => line.Trim()).Where(line => line.StartsWith("- {apiGroups:", StringComparison.Ordinal));
 
         Assert.Equal(
-            KubeRights.Needed.Select(right =>
-                $"- {{apiGroups: [\"\"], resources: [{right.Resource}], verbs: [{string.Join(", ", right.Verbs)}]}}"),
+            from right in KubeRights.Needed
+            let names = right.Resource.Split('.', 2)
+            select $"- {{apiGroups: [\"{names.ElementAtOrDefault(1)}\"], resources: [{names[0]}], verbs: [{string.Join(", ", right.Verbs)}]}}",
             lines);
     }
 

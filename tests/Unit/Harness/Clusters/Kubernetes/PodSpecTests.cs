@@ -100,6 +100,21 @@ public sealed class PodSpecTests
     }
 
     [Fact]
+    public void An_external_store_admits_only_its_own_Pods_and_the_harness()
+    {
+        var service = PodSpecs.Service("c1", "n0", KubeLabels.Of("c1", "run"), [7000]).Metadata;
+
+        var policy = PodSpecs.Fence("c1", service, [System.Net.IPAddress.Parse("10.1.2.3")]);
+
+        var admitted = Assert.Single(policy.Spec.Ingress).FromProperty;
+        var selected = Assert.Single(policy.Spec.PodSelector.MatchLabels);
+        Assert.Equal(KubeLabels.Selector("c1"), $"{selected.Key}={selected.Value}");
+        Assert.Equal([policy.Spec.PodSelector, null], admitted.Select(peer => peer.PodSelector));
+        Assert.Equal([null, "10.1.2.3/32"], admitted.Select(peer => peer.IpBlock?.Cidr));
+        Assert.Equal(service.Name, Assert.Single(policy.Metadata.OwnerReferences).Name);
+    }
+
+    [Fact]
     public void Nobody_needs_rights_for_volumes_certificates_and_ways_that_his_cluster_does_not_use()
     {
         var (little, all) = (Options() with { NodeAccess = "direct" }, Options() with
