@@ -13,10 +13,12 @@ port=${PORT:-24307} records=${RECORDS:-1000000}
 work=$(mktemp -d)
 chmod 755 "$work"
 cd "$work"
+# A run logs in by itself to the cluster of the default state file.
+export XDG_STATE_HOME=$work
 trap 'down || true; rm -rf "$work"' EXIT
 
-up() { "$harness" cluster up --state state.json --data data --system "$store" --nodes 1 --durability "$1" --base-port "$port" >/dev/null; }
-down() { "$harness" cluster down --state state.json >/dev/null 2>&1 && rm -rf data; }
+up() { "$harness" cluster up --data data --system "$store" --nodes 1 --durability "$1" --base-port "$port" >/dev/null; }
+down() { "$harness" cluster down >/dev/null 2>&1 && rm -rf data; }
 seconds() {
   local start=$EPOCHREALTIME
   "$@" >&2 || exit
@@ -48,9 +50,10 @@ PY
   sync input
 }
 
-tool_of_redis() { redis-cli -h 127.0.0.1 -p "$port" --pipe <input; }
-tool_of_postgres() { psql -h 127.0.0.1 -p "$port" -U postgres -c 'COPY testbed_kv FROM STDIN (FORMAT binary)' <input; }
-tool_of_mariadb() { mariadb -h 127.0.0.1 -P "$port" -u root --binary-mode --default-character-set=binary test <input; }
+password() { cat data/login/generated_password; }
+tool_of_redis() { REDISCLI_AUTH=$(password) redis-cli -h 127.0.0.1 -p "$port" --pipe <input; }
+tool_of_postgres() { PGPASSWORD=$(password) psql -h 127.0.0.1 -p "$port" -U postgres -c 'COPY testbed_kv FROM STDIN (FORMAT binary)' <input; }
+tool_of_mariadb() { MYSQL_PWD=$(password) mariadb -h 127.0.0.1 -P "$port" -u root --binary-mode --default-character-set=binary test <input; }
 tool_of_mongodb() {
   "${PYTHON:-python3}" - "$port" <<'PY'
 import pymongo, sys

@@ -9,7 +9,9 @@ seconds=${1:-5} port=${PORT:-24306}
 work=$(mktemp -d)
 chmod 755 "$work"
 cd "$work"
-trap '"$harness" cluster down --state state.json >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
+# A run logs in by itself to the cluster of the default state file.
+export XDG_STATE_HOME=$work
+trap '"$harness" cluster down >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 
 cat >kv.lua <<'LUA'
 function thread_init()
@@ -37,17 +39,19 @@ printf '%s\n' "$key" 'SELECT v FROM testbed_kv WHERE k = :k' >get.sql
 
 tool_of_mariadb() {
   OPERATION=$1 sysbench ./kv.lua --db-driver=mysql --mysql-host=127.0.0.1 --mysql-port="$port" --mysql-user=root \
+    --mysql-password="$(cat mariadb/login/generated_password)" \
     --mysql-db=test --threads=16 --time="$seconds" run | awk -F'[( ]+' '/ queries:/ { print $4 }'
 }
 
 tool_of_postgres() {
-  pgbench -h 127.0.0.1 -p "$port" -U postgres -n -M prepared -c 16 -j 2 -T "$seconds" -D v="$(printf '%01024d' 0)" \
+  PGPASSWORD=$(cat postgres/login/generated_password) \
+    pgbench -h 127.0.0.1 -p "$port" -U postgres -n -M prepared -c 16 -j 2 -T "$seconds" -D v="$(printf '%01024d' 0)" \
     -f "$1.sql" postgres | awk '/^tps/ { print $3 }'
 }
 
 echo 'store     operation  harness/s  own tool/s  ratio'
 for store in mariadb postgres; do
-  "$harness" cluster up --state state.json --data "$store" --system "$store" --nodes 1 --durability os --base-port "$port" >/dev/null
+  "$harness" cluster up --data "$store" --system "$store" --nodes 1 --durability os --base-port "$port" >/dev/null
   # The harness creates the table, and the tool's puts create the rows for its gets.
   for operation in put get; do
     reads=0
@@ -59,5 +63,5 @@ for store in mariadb postgres; do
     theirs=$("tool_of_$store" "$operation")
     echo "$store $operation $ours $theirs" | awk '{ printf "%-9s %-10s %9.0f %11.0f %6.2f\n", $1, $2, $3, $4, $3 / $4 }'
   done
-  "$harness" cluster down --state state.json >/dev/null
+  "$harness" cluster down >/dev/null
 done
