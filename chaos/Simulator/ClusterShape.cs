@@ -60,6 +60,9 @@ internal sealed record ClusterShape
     /// </summary>
     public bool KeepsSigns { get; init; }
 
+    /// <summary>True if a node whose disk was emptied knows that. False if only its peers can tell it.</summary>
+    internal bool TellsOfLostDisks => Volatile || (Cores.ChangesMembers ? KeepsSigns : (Seed & 4) != 0);
+
     /// <summary>The age at which ECC nodes treat a pre-write as abandoned by its writer.</summary>
     public long OrphanAgeMicros { get; init; }
 

@@ -16,7 +16,9 @@ internal sealed partial class SimNode
     private const long LongestClaimMicros = 1_000_000;
 
     private readonly SimRandom _nonces;
-    private bool _isForgetful;
+
+    // A new node has no data either, until it has learned that it is an initial member.
+    private bool _isForgetful = true;
     private bool _claimedLate;
     private long _disks;
     private long _readyAt = long.MaxValue;
@@ -28,10 +30,10 @@ internal sealed partial class SimNode
     public long Memory => Cluster.Shape.Volatile ? Life : _disks;
 
     /// <summary>
-    /// True if the node's disk has been replaced. This is passed to the node at startup, so that it knows it has lost
-    /// data.
+    /// True if the node is told at startup that it has lost its disk, as by a damaged log or <c>--join</c>. Any other
+    /// emptied node starts exactly as it did the first time.
     /// </summary>
-    public bool HasLostDisk => _disks > 0;
+    public bool KnowsOfLostDisk => _disks > 0 && Cluster.Shape.TellsOfLostDisks;
 
     public bool HasVoted { get; private set; }
 
@@ -42,7 +44,7 @@ internal sealed partial class SimNode
     /// True if, after a restart, the node could still determine whether it has ever voted. It needs this to bootstrap a
     /// cluster safely.
     /// </summary>
-    public bool NextMayFound => !HasLostDisk || !Note.IsEmpty;
+    public bool NextMayFound => !KnowsOfLostDisk || !Note.IsEmpty;
 
     /// <summary>True if the node is running and reports that it has caught up.</summary>
     public bool SaysCaughtUp
@@ -166,13 +168,14 @@ internal sealed partial class SimNode
     // Updates the marker that shows the node has voted, before any of the batch's messages are sent.
     private void NoteVotes()
     {
-        if (Raft is { HasPart: true } raft && Cluster.Shape.KeepsSigns)
+        if (Raft is { HasPart: true } raft && (Cluster.Shape.KeepsSigns || !Cluster.Shape.Volatile))
         {
             (HasVoted, Note) = (true, raft.PartNote);
         }
         else if (_core is EccNodeCore ecc)
         {
             HasVoted |= ecc.HasPart;
+            Note = ecc.PartNote.IsEmpty ? Note : ecc.PartNote;
 
             // Rebuilt data counts only once it is durable, because until then another crash would lose it.
             _readyAt = ecc.Readiness.IsReady ? Math.Min(_readyAt, _appended) : long.MaxValue;

@@ -122,6 +122,9 @@ public sealed class EccNodeCore : INodeCore
     /// </summary>
     public bool HasPart => !_readiness.IsStarting && _readiness.ReadySlots > 0;
 
+    /// <inheritdoc cref="Registration.Founders"/>
+    public ReadOnlyMemory<byte> PartNote => _registration.Founders;
+
     /// <summary>
     /// True if more than f nodes have been without their data for some time. Requests are rejected until enough nodes
     /// return with their data or the operator resets the cluster (<see cref="EccReset"/>).

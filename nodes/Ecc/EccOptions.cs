@@ -129,6 +129,9 @@ public sealed record EccOptions : EccSettings
     /// </summary>
     public bool Amnesia { get; init; }
 
+    /// <summary>The <see cref="EccNodeCore.PartNote"/> that an earlier process saved, or empty.</summary>
+    public ReadOnlyMemory<byte> FormerNote { get; init; }
+
     /// <summary>
     /// If true, the node answers every 50th read with a forged newer version of width 1, containing garbage with a
     /// valid checksum. Tests use this to verify that the checker detects incorrect reads.

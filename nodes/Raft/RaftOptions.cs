@@ -23,16 +23,14 @@ public sealed record RaftOptions
     public required ulong Seed { get; init; }
 
     /// <summary>
-    /// True at durability level <c>memory</c>, where a node's state is lost when its process exits. Each process starts
-    /// without an identity. It either bootstraps a cluster with other empty nodes, or joins as a new member that
-    /// replaces its previous incarnation.
+    /// True at durability level <c>memory</c>, where a node's state is lost when its process exits.
     /// </summary>
     public bool Volatile { get; init; }
 
     /// <summary>
-    /// True if this node may have been a member before it restarted, and has lost its state. The node must then join as
-    /// a new member instead of resuming its old identity. It bootstraps a cluster only if <see cref="FormerNote"/> or a
-    /// majority of nodes show that there has been no election.
+    /// True if the host knows that this node has lost its state. The node then bootstraps a cluster only if
+    /// <see cref="FormerNote"/> or a majority of nodes show that there has been no election. So the loss is reported
+    /// even if all nodes are empty.
     /// </summary>
     public bool Amnesia { get; init; }
 

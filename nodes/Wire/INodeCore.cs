@@ -18,8 +18,8 @@ public interface INodeCore
     bool HasPart { get; }
 
     /// <summary>
-    /// Opaque membership metadata that the node needs if it restarts without its state. When the metadata changes, the
-    /// host persists it with the membership marker before sending any further messages.
+    /// Opaque membership metadata that the node needs after a restart, and that its log lacks or may lose. When the
+    /// metadata changes, the host persists it with the membership marker before sending any further messages.
     /// </summary>
     ReadOnlyMemory<byte> PartNote => default;
 

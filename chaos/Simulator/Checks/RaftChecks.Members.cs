@@ -118,7 +118,7 @@ internal sealed partial class RaftChecks
             }
         }
 
-        return _founded != 0 && _cluster.Shape.Volatile && !_cluster.Shape.KeepsSigns;
+        return _founded != 0 && !_cluster.Shape.KeepsSigns;
     }
 
     /// <summary>
@@ -145,8 +145,7 @@ internal sealed partial class RaftChecks
         {
             _cluster.Note("lost", "the cluster reports LOST");
         }
-        else if (_cluster.Shape.KeepsSigns && (_founded != 0 || !_cluster.Shape.Volatile)
-            && !Remain(_truth.Members, -1, all: false))
+        else if (_cluster.Shape.KeepsSigns && _founded != 0 && !Remain(_truth.Members, -1, all: false))
         {
             var newest = protocols.Max(raft => raft.Note?.AsOf ?? 0);
             if (protocols.All(raft => raft.Note is not null && raft.Note.Logged <= newest))
@@ -299,7 +298,11 @@ internal sealed partial class RaftChecks
         SeeLoss(node.Index, raft);
         if (raft.Incarnation == 0)
         {
-            SeeGivenUp(node.Index);
+            if (_cluster.Shape.Volatile)
+            {
+                SeeGivenUp(node.Index);
+            }
+
             return;
         }
 
@@ -331,14 +334,14 @@ internal sealed partial class RaftChecks
     // or logged any entries.
     private void SeeGivenUp(int node)
     {
-        if (_cluster.Shape.Volatile && _views[node] is { Incarnation: > 0 } view)
+        if (_views[node] is { Incarnation: > 0 } view)
         {
             if (view.Votes.Count > 0 || view.Last > 0)
             {
                 throw new SimulationViolation($"R15: n{node} abandons an incarnation in which it has voted");
             }
 
-            _views[node] = new LogView();
+            _views[node] = new LogView { Record = view.Record };
         }
     }
 
@@ -346,8 +349,8 @@ internal sealed partial class RaftChecks
     // incarnation numbers, which is safe only if nothing has been committed yet.
     private void SeeFounding(int node, RaftProtocol raft)
     {
-        if (!_cluster.Shape.Volatile || raft.Incarnation != 1 || node >= _cluster.Shape.Founders
-            || raft.FoundersPromise == _founded)
+        // A process that has its incarnation from the log has cast no bootstrap vote.
+        if (raft.Incarnation != 1 || raft.FoundersPromise == 0 || raft.FoundersPromise == _founded)
         {
             return;
         }
@@ -360,8 +363,11 @@ internal sealed partial class RaftChecks
 
         _founded = raft.FoundersPromise;
         _users.Clear();
-        _lives.Clear();
         _leaders.Clear();
+        if (_cluster.Shape.Volatile)
+        {
+            _lives.Clear();
+        }
     }
 
     // At durability level "memory", a node acknowledges entries as soon as they are in its in-memory log. Copy that log

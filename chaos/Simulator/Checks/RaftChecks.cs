@@ -41,10 +41,6 @@ internal sealed partial class RaftChecks : IClusterChecks
         (_seen, _leaderTerm, _batches) = (new ulong[nodes], new ulong[nodes], new int[nodes]);
         (_installed, _configurations, _inForce) = (new long[nodes], new ulong[nodes], new Roster?[nodes]);
         _durable = new Roster?[nodes];
-        for (var node = 0; node < cluster.Shape.Founders && !cluster.Shape.Volatile; node++)
-        {
-            Live(node, 1);
-        }
     }
 
     public void Forget(int node, ulong firstSequence)
@@ -75,7 +71,13 @@ internal sealed partial class RaftChecks : IClusterChecks
                 var reader = new WireReader(payload);
                 var term = reader.U64();
                 var vote = new MemberId(new NodeId(reader.U8()), reader.U32());
-                Live(node, reader.U32());
+                var incarnation = reader.U32();
+                if (incarnation == 0)
+                {
+                    SeeGivenUp(node);
+                }
+
+                Live(node, incarnation);
                 SeeVote(node, term, vote);
                 break;
             case RaftRecords.Snapshot:

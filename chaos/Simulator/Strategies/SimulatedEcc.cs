@@ -36,8 +36,12 @@ internal sealed class SimulatedEcc : SimStrategy
     public override IClusterChecks NewChecks(SimCluster cluster) =>
         new EccChecks(cluster, node => NodeOptions(cluster.Shape, node, 0, amnesia: false));
 
-    public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce) => new EccNodeCore(
-        NodeOptions(shape, node.Index, nonce, shape.Volatile ? node.HasVoted : node.HasLostDisk), node.Store);
+    public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce)
+    {
+        var amnesia = shape.Volatile ? node.HasVoted : node.KnowsOfLostDisk;
+        return new EccNodeCore(
+            NodeOptions(shape, node.Index, nonce, amnesia) with { FormerNote = node.Note }, node.Store);
+    }
 
     public override IClientCore NewClient(ClusterShape shape, int client) => new EccClientCore(new()
     {

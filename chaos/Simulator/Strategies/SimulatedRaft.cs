@@ -40,7 +40,7 @@ internal sealed class SimulatedRaft : SimStrategy
 
     public override INodeCore NewNode(ClusterShape shape, SimNode node, ulong nonce)
     {
-        var amnesia = node.HasLostDisk || (shape.Volatile && node.HasVoted);
+        var amnesia = node.KnowsOfLostDisk || (shape.Volatile && node.HasVoted);
         return new RaftNodeCore(
             NodeOptions(shape, node.Index, nonce, amnesia) with { FormerNote = node.Note }, node.Store);
     }

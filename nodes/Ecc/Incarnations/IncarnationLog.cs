@@ -15,6 +15,12 @@ internal sealed class IncarnationLog(
     /// <summary>True if the log records the node's incarnation or the start of a registration.</summary>
     internal bool HasIdentity { get; private set; }
 
+    /// <summary>True if the replayed log was empty, as on a new or replaced disk, or at level <c>memory</c>.</summary>
+    internal bool IsEmpty => Lives == 0 && !HasIdentity;
+
+    /// <summary>The nonce in the log's last identity record.</summary>
+    internal ulong Nonce { get; private set; }
+
     /// <summary>
     /// True if the node must register again, because the log ends with an unfinished registration or a reset.
     /// </summary>
@@ -61,7 +67,7 @@ internal sealed class IncarnationLog(
         MustRegister = (EccStanding)reader.U8() == EccStanding.Starting;
         Rejoins = reader.U8() != 0;
         var incarnation = reader.U32();
-        var nonce = reader.U64();
+        Nonce = reader.U64();
         Span<ulong> slots = stackalloc ulong[Readiness.Slots / 64];
         for (var i = 0; i < slots.Length; i++)
         {
@@ -82,7 +88,7 @@ internal sealed class IncarnationLog(
 
         if (!MustRegister)
         {
-            readiness.Registered(incarnation, nonce);
+            readiness.Registered(incarnation, Nonce);
             readiness.Restore(slots);
         }
     }

@@ -23,20 +23,31 @@ internal sealed class NodeStartup(
     /// <summary>Sets the initial state after the log has been replayed.</summary>
     internal void Start(ulong random)
     {
-        log.AppendLife();
         var rejoins = options.Amnesia && !log.HasIdentity;
-        var isEmpty = options.Volatile || rejoins;
+        var isEmpty = log.IsEmpty || rejoins;
         if (log.MustRegister || (isEmpty && (options.Mutants & EccMutants.EmptyNodeVotes) == 0))
         {
             rejoins |= log.Rejoins;
-            registration.Begin(rejoins, rejoins ? 1u : 0, options.Nonce != 0 ? options.Nonce : random);
+            var nonce = options.Nonce != 0 ? options.Nonce : random;
+
+            // The peers may have bootstrapped the cluster with this log's previous process. They recognise it by its
+            // nonce, and it has acknowledged nothing.
+            var mayBeFounder = log.MustRegister && !rejoins;
+            registration.Begin(rejoins, rejoins ? 1u : 0, mayBeFounder ? log.Nonce : nonce);
         }
         else if (readiness.IsStarting)
         {
-            // The node has never registered an incarnation, so this is its original log and contains its full history.
+            // Before 0.12.0, an initial member logged no identity. This log contains its full history.
             readiness.Begin(0, FirstLogsNonce);
             readiness.AllReady();
         }
+        else
+        {
+            registration.Founders = options.FormerNote;
+        }
+
+        // This record comes last, because a new log that a crash cut off after it would look like such an old one.
+        log.AppendLife();
     }
 
     /// <summary>Starts a new registration after the operator has reset the node.</summary>

@@ -33,7 +33,6 @@ internal sealed class Registration(
     private const long AnswerLastsMicros = 1_000_000;
     private const long LostAfterMicros = 1_000_000;
     private readonly Answer[] _answers = new Answer[code.Nodes];
-    private byte[] _founders = [];
     private bool _isLost;
     private long _askedAt;
 
@@ -62,6 +61,12 @@ internal sealed class Registration(
         internal bool Fresh;
     }
 
+    /// <summary>
+    /// The nonces of the initial members, or empty if they are unknown. Replies list them, for the members that have
+    /// yet to learn that the bootstrap succeeded.
+    /// </summary>
+    internal ReadOnlyMemory<byte> Founders { get; set; }
+
     /// <summary>True if peers may have recorded an incarnation whose registration is not yet complete.</summary>
     internal bool IsClaiming => _claims && readiness.IsStarting;
 
@@ -80,7 +85,7 @@ internal sealed class Registration(
     internal void Begin(bool rejoins, uint min, ulong nonce)
     {
         log.Rejoins = rejoins;
-        _founders = [];
+        Founders = default;
         renewal.Clear();
         Array.Clear(_answers);
         (_askedAt, _hopelessSince) = (-PeriodMicros, long.MaxValue);
@@ -149,7 +154,7 @@ internal sealed class Registration(
         var standing = isStuck || renewal.IsRefused ? EccStanding.Starting : readiness.Standing;
         var reply = new EccRegisterReply(
             register.Process, readiness.Process, standing, readiness.IsStarting && !log.Rejoins,
-            known.Known, known.Processes, _founders, fences.Wire);
+            known.Known, known.Processes, Founders, fences.Wire);
         var span = port.Begin(from, reply.MaxBytes, !options.Volatile);
         port.End(reply.Write(span));
 
@@ -337,7 +342,7 @@ internal sealed class Registration(
     {
         readiness.Registered(readiness.Incarnation, readiness.Nonce);
         readiness.AllReady();
-        _founders = founders.ToArray();
+        Founders = founders.ToArray();
         log.AppendIdentity();
         return StandingChange.Founded;
     }

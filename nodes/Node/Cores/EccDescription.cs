@@ -42,6 +42,7 @@ internal sealed class EccDescription : CoreDescription
         Volatile = options.IsVolatile,
         Nonce = options.Nonce,
         Amnesia = options.Amnesia,
+        FormerNote = options.FormerNote,
         RebuildBytesPerSecond = options.Given.Number("--rebuild-rate", Limits.CatchUpBytesPerSecond, 1, long.MaxValue),
         CheckpointBytes = options.LogBytes,
         OrphanAgeMicros = 1_000_000L * options.Given.Number("--orphan-age", 60, 1, 365 * 24 * 3600),

@@ -51,17 +51,17 @@ internal sealed class NodeOutput(
             }
 
             var to = Endpoint.Peer(new NodeId(outgoing.To));
+            var bytes = RaftMessage.HeadBytes + outgoing.Message.Payload.Length;
             if (outgoing.AfterDurable)
             {
                 Invariant.Holds(
                     outgoing.Message.Kind != RaftMessageKind.AppendReply || !outgoing.Message.IsAccepted
                     || outgoing.Message.Index < raft.Unwritten,
                     "R6 no acknowledgement before durable");
-                output.End(outgoing.Message.Write(output.BeginAfterDurable(to, RaftMessage.HeadBytes)));
+                output.End(outgoing.Message.Write(output.BeginAfterDurable(to, bytes)));
             }
             else
             {
-                var bytes = RaftMessage.HeadBytes + outgoing.Message.Payload.Length;
                 output.End(outgoing.Message.Write(output.Begin(to, bytes)));
             }
 

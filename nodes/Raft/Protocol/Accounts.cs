@@ -61,11 +61,10 @@ internal sealed class Accounts(
     public bool MustBeginAnew => _loss.HasNeverBegun && !HasBegun;
 
     /// <summary>
-    /// True if other nodes may have relied on this node's state. It is false only for an initial member at durability
-    /// level "memory" that is still in term 0. No leader can exist until a majority of the initial members have left
-    /// term 0.
+    /// True if other nodes may have relied on this node's state. It is false only for an initial member that is
+    /// still in term 0. No leader can exist until a majority of the initial members have left term 0.
     /// </summary>
-    private bool HasBegun => !options.Volatile || members.Incarnation > 1 || election.Term > 0;
+    private bool HasBegun => members.Incarnation > 1 || election.Term > 0;
 
     /// <summary>
     /// True if this process knows whether it is a member. While its bootstrap vote is unresolved it may still become an
@@ -111,11 +110,14 @@ internal sealed class Accounts(
     {
         if (IsCertain)
         {
-            mail.Send(to, new RaftMessage
+            var account = new RaftMessage
             {
                 Kind = RaftMessageKind.Account, Term = election.Term, Question = question,
                 Payload = Note?.ToBytes() ?? default(ReadOnlyMemory<byte>),
-            });
+            };
+
+            // An incarnation that was given up would return after a crash, unless the log says so.
+            mail.Send(to, account, afterDurable: members.Incarnation == 0);
         }
     }
 

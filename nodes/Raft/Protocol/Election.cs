@@ -125,6 +125,13 @@ internal sealed class Election
     private long RoundTripMicros => _options.Distances.LongestMicros;
 
     /// <summary>
+    /// True in term 0, in which pre-votes wait for the disk. The first election then begins only once a quorum has
+    /// stored its incarnations. Otherwise a crash could leave a cluster that has neither a quorum nor the right to
+    /// bootstrap again.
+    /// </summary>
+    private bool IsBeforeFirstElection => Term == 0;
+
+    /// <summary>
     /// True if a leader was active within the minimum election timeout. Vote requests are then refused.
     /// </summary>
     private bool HasLiveLeader => Leads || _promise.Holds(_time.Now)
@@ -373,11 +380,12 @@ internal sealed class Election
         _members.ResetVotes();
         RestartTimer();
         _deadline += RoundTripMicros;
-        _mail.SendAll(_members.Roster.Configuration.Voters, new RaftMessage
+        var request = new RaftMessage
         {
             Kind = RaftMessageKind.PreVote, Term = Term + 1, Index = _log.Entries.LastIndex,
             LogTerm = _log.Entries.LastTerm,
-        });
+        };
+        _mail.SendAll(_members.Roster.Configuration.Voters, request, afterDurable: IsBeforeFirstElection);
         TakeVote(_members.Self, granted: true);
     }
 
@@ -430,7 +438,7 @@ internal sealed class Election
                     Kind = RaftMessageKind.PreVoteReply, IsGranted = granted,
                     Term = granted ? message.Term : ulong.Max(Term, message.Term - 1),
                 },
-                afterDurable: _time.Now < _voteWrite.TimeoutEnds);
+                afterDurable: IsBeforeFirstElection || _time.Now < _voteWrite.TimeoutEnds);
             return;
         }
 

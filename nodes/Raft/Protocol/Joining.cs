@@ -23,17 +23,9 @@ internal sealed class Joining(
     /// <summary>Starts the join protocol after recovery, if this process has no incarnation.</summary>
     public void Start()
     {
-        if (members.Incarnation == 0)
+        if (members.Incarnation == 0 && founding.Consider())
         {
-            if (options.Amnesia)
-            {
-                election.MarkDirty();
-            }
-
-            if (founding.Consider())
-            {
-                TakeFoundersPart();
-            }
+            TakeFoundersPart();
         }
     }
 
@@ -111,6 +103,7 @@ internal sealed class Joining(
             accounts.GiveUpPart();
             election.GiveUpPart();
             members.GiveUpPart();
+            election.MarkDirty();
             TellAll();
         }
     }

@@ -60,8 +60,7 @@ internal sealed class RaftProtocol
             options.IsPlanted(RaftMutants.FoundByMajority));
         _accounts = new Accounts(options, _time, _members, _log, Election, Changes, _founding, _mail);
         _joining = new Joining(options, _time, _members, Election, Changes, _founding, _accounts, _mail);
-        if (options.Self.Index < options.Nodes && !options.Amnesia
-            && (!options.Volatile || options.IsPlanted(RaftMutants.RejoinAsFounder)))
+        if (options.Self.Index < options.Nodes && !options.Amnesia && options.IsPlanted(RaftMutants.RejoinAsFounder))
         {
             _members.TakePart(1);
             _members.Found(options.Nodes);
@@ -318,12 +317,16 @@ internal sealed class RaftProtocol
     /// </summary>
     public bool IsCurrent(in Outgoing outgoing) => outgoing.Message.Term >= Term;
 
-    private static FoundingRight Right(RaftOptions options)
+    /// <summary>
+    /// A node cannot distinguish its first start from a start on an emptied disk, so both are eligible. That is safe
+    /// because a bootstrap needs every initial member, and a member that has state never takes part in one.
+    /// </summary>
+    private static FoundingRight Right(RaftOptions options) => VoterNote.Read(options.FormerNote) switch
     {
-        var former = VoterNote.Read(options.FormerNote);
-        return !options.Volatile || former is { HasBegun: true } ? FoundingRight.No
-            : options.Amnesia && former is null ? FoundingRight.Unknown : FoundingRight.Yes;
-    }
+        null when options.Amnesia => FoundingRight.Unknown,
+        { HasBegun: true } when options.Amnesia => FoundingRight.No,
+        _ => FoundingRight.Yes,
+    };
 
     private void StepInTerm(int from, in RaftMessage message)
     {

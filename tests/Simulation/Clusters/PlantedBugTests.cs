@@ -58,6 +58,26 @@ public sealed class PlantedBugTests(ITestOutputHelper output)
         Assert.Fail($"{bug} survives {MaxSeeds} seeds");
     }
 
+    [Theory]
+    [InlineData(SimulatedStrategy.Raft, "RejoinAsFounder")]
+    [InlineData(SimulatedStrategy.Ecc, "EmptyNodeVotes")]
+    public void A_node_that_votes_on_an_emptied_disk_is_found_although_nobody_told_it_of_the_loss(
+        SimulatedStrategy strategy, string bug)
+    {
+        var untold = from seed in Enumerable.Range(1, MaxSeeds)
+                     let shape = ClusterShape.Draw(strategy, (ulong)seed, plant: null)
+                     where !shape.TellsOfLostDisks
+                     where FaultSampler.Draw(shape).Any(fault => fault.Kind == SimFaultKinds.Wipe)
+                     select new SimulationOptions { Strategy = strategy, Seed = (ulong)seed };
+
+        var caught = untold.FirstOrDefault(
+            options => Testbed.Simulator.Simulation.Run(options with { Plant = bug }).Violation is not null);
+
+        Assert.NotNull(caught);
+        output.WriteLine($"{strategy} {bug}: seed {caught.Seed}");
+        Assert.Null(Testbed.Simulator.Simulation.Run(caught).Violation);
+    }
+
     [Slow]
     [Fact]
     public void A_violation_shrinks_to_one_that_replays()

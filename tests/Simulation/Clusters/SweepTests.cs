@@ -1,5 +1,6 @@
 using System.Collections.Concurrent;
 using System.Globalization;
+using Testbed.Faults;
 using Testbed.Simulator;
 
 namespace Testbed.Tests.Simulation.Clusters;
@@ -36,6 +37,16 @@ public sealed class SweepTests(ITestOutputHelper output)
     public void Clusters_across_sites_violate_nothing_and_recover(SimulatedStrategy strategy) => Sweep(
         strategy, Number("TESTBED_SIMULATION_FIRST") ?? 1, Number("TESTBED_SIMULATION_SEEDS") ?? 12, AcrossSites);
 
+    [Theory]
+    [InlineData(SimulatedStrategy.Raft)]
+    [InlineData(SimulatedStrategy.Ecc)]
+    public void A_cluster_with_disks_forms_although_its_nodes_crash_during_the_bootstrap(SimulatedStrategy strategy)
+    {
+        var first = Number("TESTBED_SIMULATION_FIRST") ?? 1;
+        var coverage = Sweep(strategy, first, Number("TESTBED_SIMULATION_SEEDS") ?? 20, CrashingAtOnce);
+        Assert.DoesNotContain("lost", coverage.Keys);
+    }
+
     [Slow]
     [Theory]
     [InlineData(SimulatedStrategy.Raft)]
@@ -61,6 +72,28 @@ public sealed class SweepTests(ITestOutputHelper output)
             SiteRoundTripMicros = roundTripsMicros[seed % 3],
         };
         return new SimScenario(shape, FaultSampler.Draw(shape));
+    }
+
+    private static SimScenario CrashingAtOnce(SimulatedStrategy strategy, ulong seed)
+    {
+        var shape = ClusterShape.Draw(strategy, seed, plant: null) with
+        {
+            Volatile = false, Fsync = true, MayLose = false, FaultyMicros = 1_000_000, KillMicros = 0,
+            KillsClaimants = false, OrphanAgeMicros = 2_000_000,
+        };
+        var random = SimRandom.For(seed, Concern.Faults, 0);
+        SimFaultKind[] kinds = [SimFaultKinds.PowerLoss, SimFaultKinds.PowerLossOfAll, SimFaultKinds.Partition];
+        var withinMicros = random.Of(3_000L, 20_000, 120_000, 400_000);
+        var faults = Enumerable.Range(1, 6).Select(number => new SimFault
+        {
+            Number = number,
+            Kind = random.Of(kinds),
+            Target = FaultTarget.Node((int)random.Below(shape.Founders)),
+            AtMicros = 100 + random.Below(withinMicros),
+            ForMicros = 1 + random.Below(withinMicros),
+            Detail = random.Next(),
+        });
+        return new SimScenario(shape, [.. faults]);
     }
 
     private ConcurrentDictionary<string, long> Sweep(

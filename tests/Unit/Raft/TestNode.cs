@@ -1,4 +1,5 @@
 using Testbed.Raft;
+using Testbed.Raft.Membership;
 using Testbed.Store;
 using Testbed.Wire;
 
@@ -18,12 +19,18 @@ internal sealed class TestNode : ICoreOutput
     /// <param name="log">What it finds on its disk.</param>
     /// <param name="options">Others than the usual ones.</param>
     /// <param name="released">How many records were released before the first of the log.</param>
+    /// <param name="isFounded">True if a node with a disk skips the bootstrap, and is an initial member.</param>
     public TestNode(int self, int nodes, IEnumerable<(byte, byte[])>? log = null, RaftOptions? options = null,
-        int released = 0)
+        int released = 0, bool isFounded = true)
     {
         _gone = released;
         Options = options ?? new RaftOptions { Self = new NodeId((byte)self), Nodes = nodes, Seed = 1 };
         Core = new RaftNodeCore(Options, new KvStore());
+        if (isFounded && !Options.Volatile && !Options.Amnesia && self < Options.Nodes)
+        {
+            Raft.RecoverHardState(0, MemberId.None, 1);
+        }
+
         foreach (var (type, payload) in log ?? [])
         {
             Records.Add((type, payload));
