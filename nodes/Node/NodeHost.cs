@@ -173,6 +173,11 @@ internal sealed class NodeHost : IAsyncDisposable
             loop.PeerConnected = links.Redial;
             _health.SetServing(true);
             _log.Serves(_options.Id.ToString(), _options.Core.Name, _options.Listen.ToString(), recovered);
+            if (recovered == 0 && _options.Nodes.Count > 1)
+            {
+                _log.StartsEmpty();
+            }
+
             var (code, reason) = await _end.Task;
             if (code != NodeExit.Ok)
             {

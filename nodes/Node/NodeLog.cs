@@ -8,6 +8,10 @@ internal static partial class NodeLog
     public static partial void Serves(this ILogger log, string node, string strategy, string address,
         long records);
 
+    [LoggerMessage(EventId = 21, Level = LogLevel.Information,
+        Message = "this node has no data: it joins its peers' cluster, or creates one once all initial members run")]
+    public static partial void StartsEmpty(this ILogger log);
+
     [LoggerMessage(EventId = 2, Level = LogLevel.Warning,
         Message = "listening on {Address} without authentication: anyone who "
             + "can connect can read and write")]

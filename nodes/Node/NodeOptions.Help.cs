@@ -14,7 +14,7 @@ internal sealed partial record NodeOptions
           --strategy NAME       raft or ecc
           --nodes A,B,...       host:port of every node, in the same order on every node
           --founders N          number of initial members; further entries in --nodes join later (default: all)
-          --join                if the data directory is empty, join an existing cluster instead of bootstrapping
+          --join                the node has lost its data, so it must not help to replace a lost cluster
           --data-elements K     number of data elements (k) for ecc (default 3); ignored by raft
         {{string.Join('\n', KnownCores.All.Select(core => core.Help))}}
           --durability LEVEL    'os' (default): data survives a process crash; 'fsync': data survives a power

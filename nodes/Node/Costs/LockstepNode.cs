@@ -10,6 +10,7 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
     private readonly INodeCore _core = options.Core.Create(options);
     private long _appended;
     private long _durable;
+    private bool _isDropped;
 
     public void Start(CoreTime now)
     {
@@ -54,14 +55,25 @@ internal sealed class LockstepNode(NodeOptions options, LockstepMail mail) : ICo
         _ = isRead ? true : throw new InvalidOperationException($"{options.Id} cannot parse a message from {from}");
     }
 
-    Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes) =>
-        mail.Begin(options.Id.Index, to.Kind == EndpointKind.Client ? mail.Client : to.Id, maxBytes);
+    Span<byte> ICoreOutput.Begin(Endpoint to, int maxBytes)
+    {
+        // A Raft node without state asks every possible node, and the host drops messages to those that it lacks.
+        _isDropped = to.Kind == EndpointKind.Peer && to.Id >= options.Nodes.Count;
+        return _isDropped ? new byte[maxBytes]
+            : mail.Begin(options.Id.Index, to.Kind == EndpointKind.Client ? mail.Client : to.Id, maxBytes);
+    }
 
     // Appends are immediately durable, so no message has to wait.
     Span<byte> ICoreOutput.BeginAfterDurable(Endpoint to, int maxBytes) =>
         ((ICoreOutput)this).Begin(to, maxBytes);
 
-    void ICoreOutput.End(int writtenBytes) => mail.End(writtenBytes);
+    void ICoreOutput.End(int writtenBytes)
+    {
+        if (!_isDropped)
+        {
+            mail.End(writtenBytes);
+        }
+    }
 
     LogSequence ICoreOutput.Append(byte recordType, ReadOnlySpan<byte> head, ReadOnlySpan<byte> body)
     {

@@ -157,6 +157,54 @@ public sealed class NodeClusterTests : IDisposable
     }
 
     [Theory]
+    [InlineData("raft", "fsync")]
+    [InlineData("ecc", "os")]
+    public async Task A_node_that_starts_as_usual_on_an_emptied_disk_does_not_outvote_an_acknowledged_write(
+        string strategy, string level)
+    {
+        var addresses = StartedNode.FreeAddresses(3);
+        var nodes = await Task.WhenAll(Enumerable.Range(0, 3).Select(StartAsync));
+        try
+        {
+            await using var client = NodeTests.Connect(strategy, addresses);
+            await PutAllAsync(client, "old");
+            await CaughtUpAsync(strategy, addresses);
+            await KillAsync(2);
+            await PutAllAsync(client, "new");
+            await KillAsync(0);
+            await KillAsync(1);
+            Directory.Delete(_directory.Of(1), recursive: true);
+
+            // These two are a majority, but neither has the new values.
+            nodes[1] = await StartAsync(1);
+            nodes[2] = await StartAsync(2);
+            Assert.Equal(Outcome.Failed, (await client.GetAsync(Key(0), TimeSpan.FromSeconds(3))).Outcome);
+
+            nodes[0] = await StartAsync(0);
+            await ExpectAllAsync(client, "new");
+            await UntilAsync(addresses, status => status.All(node => node["caught_up"] == "1"));
+            await nodes[0].KillAsync();
+            await ExpectAllAsync(client, "new");
+        }
+        finally
+        {
+            foreach (var node in nodes)
+            {
+                await node.DisposeAsync();
+            }
+        }
+
+        Task<StartedNode> StartAsync(int id) =>
+            StartedNode.StartAsync(strategy, addresses, id, _directory.Of(id), "--durability", level);
+
+        async Task KillAsync(int id)
+        {
+            await nodes[id].KillAsync();
+            await nodes[id].DisposeAsync();
+        }
+    }
+
+    [Theory]
     [InlineData("raft", "os")]
     [InlineData("ecc", "fsync")]
     public async Task A_cluster_whose_logs_have_all_lost_half_says_that_it_is_lost_and_serves_nothing(

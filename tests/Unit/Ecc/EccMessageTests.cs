@@ -186,7 +186,7 @@ public sealed class EccMessageTests
     public void Nothing_a_peer_or_client_sends_makes_a_core_throw()
     {
         var samples = Samples();
-        var node = new EccNodeCore(
+        var node = InitialMember.Of(
             new EccOptions { Self = new NodeId(0), Nodes = 5, DataElements = 3, Seed = 1 }, new KvStore());
         var client = new EccClientCore(new EccClientOptions { Nodes = 5, DataElements = 3, Seed =
             2, MaxInFlight = 4 });

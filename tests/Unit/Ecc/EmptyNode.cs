@@ -33,7 +33,8 @@ public abstract class EmptyNode
 
     private protected void Boot(EccOptions options, IEnumerable<(byte Type, byte[] Payload)>? log = null)
     {
-        Core = new EccNodeCore(options, new KvStore());
+        var isInitial = log is null && options is { Volatile: false, Amnesia: false };
+        Core = isInitial ? InitialMember.Of(options, new KvStore()) : new EccNodeCore(options, new KvStore());
         foreach (var (type, payload) in log ?? [])
         {
             Core.Recover(type, payload);

@@ -17,6 +17,7 @@ internal sealed class TestCluster
     private readonly Func<RaftOptions, RaftOptions> _change;
     private readonly (long EndsMicros, int Records)[] _syncs = new (long, int)[Limits.Nodes];
     private readonly ReadOnlyMemory<byte>?[] _signs = new ReadOnlyMemory<byte>?[Limits.Nodes];
+    private readonly bool[] _hasLostDisk = new bool[Limits.Nodes];
     private ulong _processes;
     private ulong _requests;
 
@@ -84,7 +85,9 @@ internal sealed class TestCluster
             options = options with { Amnesia = true, FormerNote = sign };
         }
 
-        _nodes[node] = new TestNode(node, Founders, IsVolatile || amnesia ? null : _disks[node], options);
+        _hasLostDisk[node] |= amnesia;
+        var log = IsVolatile || amnesia ? null : _disks[node];
+        _nodes[node] = new TestNode(node, Founders, log, options, isFounded: !_hasLostDisk[node]);
         foreach (var (other, process) in Alive.Where(a => a.Node != node))
         {
             _nodes[node]!.LinkUp(other);

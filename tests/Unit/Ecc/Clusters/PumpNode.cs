@@ -43,7 +43,8 @@ internal sealed class PumpNode(EccPump pump, int index) : ICoreOutput
     {
         Life++;
         Store = new KvStore();
-        Core = new EccNodeCore(Options(), Store);
+        var isFirstLog = !pump.Settings.Volatile && _log.Count == 0;
+        Core = isFirstLog ? InitialMember.Of(Options(), Store) : new EccNodeCore(Options(), Store);
 
         // How much of what was released really went is the log's business.
         Replay(Core, _released == 0 ? 0 : (int)pump.Random.Below(_released + 1));

@@ -15,7 +15,7 @@ public sealed class DigestRuleTests
     private static readonly Endpoint s_peer = Endpoint.Peer(new NodeId(1));
 
     private readonly NullOutput _output = new() { Sent = [] };
-    private readonly EccNodeCore _node = new(
+    private readonly EccNodeCore _node = InitialMember.Of(
         new EccOptions { Self = new NodeId(0), Nodes = 5, DataElements = 3, Seed = 1 }, new KvStore());
 
     private long _now;

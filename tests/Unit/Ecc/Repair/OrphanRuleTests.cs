@@ -27,7 +27,7 @@ public sealed class OrphanRuleTests
 
     private void Boot(IEnumerable<(byte Type, byte[] Payload)> log)
     {
-        _node = new EccNodeCore(
+        _node = InitialMember.Of(
             new EccOptions { Self = new NodeId(0), Nodes = 5, DataElements = 3, Seed = 1 }, new KvStore());
         foreach (var (type, payload) in log)
         {

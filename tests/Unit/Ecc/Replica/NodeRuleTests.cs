@@ -17,7 +17,7 @@ public sealed class NodeRuleTests
 
     public NodeRuleTests()
     {
-        _node = new EccNodeCore(Options(), _store);
+        _node = InitialMember.Of(Options(), _store);
         _node.Start(Now(0), _output);
         Durable();
         _output.Sent!.Clear();
