@@ -201,11 +201,11 @@ public static class FaultPlanCompiler
 
     private static void CheckTogether(List<Draft> drafts, FaultLimits limits)
     {
-        foreach (var draft in drafts)
+        foreach (var (draft, active) in WithActive(drafts))
         {
             // Count the nodes that the concurrent faults need. Faults that name the same node count once, and faults on
             // the links between groups do not count. Nor do slow links that the fault may join.
-            var met = drafts.FindAll(d => d.Covers(draft.Fault.AtNanos) && d.Fault.OccupiesNode && !draft.Follows(d));
+            var met = active.FindAll(d => d.Fault.OccupiesNode && !draft.Follows(d));
             var named = met.FindAll(d => d.Target is { Kind: TargetKind.Node });
             var needed = met.Count - named.Count + named.DistinctBy(d => d.Target).Count();
             Refuse(needed > limits.Nodes, FormattableString.Invariant(
@@ -217,9 +217,9 @@ public static class FaultPlanCompiler
             return;
         }
 
-        foreach (var draft in drafts.OrderBy(d => d.Fault.AtNanos))
+        foreach (var (draft, active) in WithActive(drafts))
         {
-            var away = drafts.Where(d => d.Fault.Kind.TakesAway && d.Covers(draft.Fault.AtNanos))
+            var away = active.Where(d => d.Fault.Kind.TakesAway)
                 .Sum(d => d.Target is { IsGroup: true } group ? group.Away(limits.Nodes).Count : 1);
             var verb = limits.IsToleranceKnown ? "tolerates" : "is assumed to tolerate";
             Refuse(away > limits.Tolerance, FormattableString.Invariant(
@@ -259,17 +259,34 @@ public static class FaultPlanCompiler
 
     private static void CheckOverlap(List<Draft> drafts)
     {
-        for (var i = 0; i < drafts.Count; i++)
+        foreach (var (draft, active) in WithActive(drafts.FindAll(d => d.Target.Kind == TargetKind.Node)))
         {
-            for (var j = 0; j < i; j++)
+            foreach (var earlier in active.TakeWhile(d => d != draft))
             {
-                if (drafts[i].Target == drafts[j].Target && drafts[i].Target.Kind == TargetKind.Node
-                    && drafts[i].Overlaps(drafts[j]) && !drafts[i].Follows(drafts[j]) && !drafts[j].Follows(drafts[i])
-                    && !FaultPairs.GoTogether(drafts[i].Fault.Kind, drafts[j].Fault.Kind))
+                if (draft.Target == earlier.Target && !draft.Follows(earlier)
+                    && !FaultPairs.GoTogether(draft.Fault.Kind, earlier.Fault.Kind))
                 {
-                    throw new FaultPlanException($"{drafts[i].Source}: {drafts[i].Target.Word} is already "
-                        + $"affected by {drafts[j].Source} at that time");
+                    throw new FaultPlanException(
+                        $"{draft.Source}: {draft.Target.Word} is already affected by {earlier.Source} at that time");
                 }
+            }
+        }
+    }
+
+    /// <summary>
+    /// Enumerates the faults in the order of their starts, each with the faults that are active at its start, including
+    /// itself. The list is in the same order, and is valid only until the next step.
+    /// </summary>
+    private static IEnumerable<(Draft Draft, List<Draft> Active)> WithActive(List<Draft> drafts)
+    {
+        var active = new List<Draft>();
+        foreach (var starting in drafts.GroupBy(d => d.Fault.AtNanos).OrderBy(group => group.Key))
+        {
+            active.RemoveAll(d => !d.Covers(starting.Key));
+            active.AddRange(starting);
+            foreach (var draft in starting)
+            {
+                yield return (draft, active);
             }
         }
     }

@@ -19,7 +19,8 @@ public static class RandomSchedule
 
     /// <summary>
     /// Returns the faults in chronological order, or an empty list if the measurement phase is too short. The same
-    /// arguments give the same faults on any machine.
+    /// arguments give the same faults on any machine. Throws <see cref="FaultPlanException"/> if the phase needs more
+    /// faults than a plan can have.
     /// </summary>
     /// <param name="kinds">The fault kinds to choose from.</param>
     /// <param name="limits">The cluster's limits. If an outage is allowed, one extra node may be down.</param>
@@ -28,16 +29,22 @@ public static class RandomSchedule
     {
         var random = new FaultRandom(seed ^ Stream);
         var faults = new List<PlannedFault>();
+        var under = new List<PlannedFault>();
         var end = Round(limits.DurationNanos - Math.Min(limits.DurationNanos / 5, MaxRecoveryNanos));
         var at = Round(Math.Min(limits.DurationNanos / 10, MaxCalmNanos));
-        while (kinds.Count > 0 && at < end && faults.Count < FaultPlan.MaxFaults)
+        while (kinds.Count > 0 && at < end)
         {
             var kind = kinds[random.Below(kinds.Count)];
             var lasts = kind.EndsAtOnce ? 1 : Math.Min(Between(random, level.Length), end - at);
-            var under = faults.FindAll(fault => BackAt(fault) > at);
+            under.RemoveAll(fault => BackAt(fault) <= at);
             var pause = Between(random, level.Gap);
             if (Target(kind, under, limits, random) is { } target)
             {
+                if (faults.Count == FaultPlan.MaxFaults)
+                {
+                    throw TooLong(at);
+                }
+
                 faults.Add(FaultText.Parse($"{kind}:any@0s", limits.Described).First with
                 {
                     Id = faults.Count + 1,
@@ -46,6 +53,7 @@ public static class RandomSchedule
                     HealAtNanos = at + lasts,
                     IfPossible = true,
                 });
+                under.Add(faults[^1]);
                 pause += level.IsOneAtATime ? Round(lasts) : 0;
             }
 
@@ -53,6 +61,17 @@ public static class RandomSchedule
         }
 
         return faults;
+    }
+
+    /// <summary>Advises a duration with a tenth to spare, because another seed spaces its faults differently.</summary>
+    private static FaultPlanException TooLong(long coveredNanos)
+    {
+        const long Hour = 3_600_000_000_000;
+        var advised = coveredNanos / 10 * 9;
+        advised -= advised > Hour ? advised % Hour : advised % Step;
+        return new FaultPlanException(
+            FormattableString.Invariant($"--chaos: this run needs more than the {FaultPlan.MaxFaults:N0} faults that a plan can have; ")
+            + $"use --duration {DurationText.Format(advised)} or less, or a milder level");
     }
 
     /// <summary>

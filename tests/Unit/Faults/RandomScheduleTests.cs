@@ -1,3 +1,5 @@
+using System.Globalization;
+using System.Text.RegularExpressions;
 using CsCheck;
 using Testbed.Faults;
 using Testbed.Harness.Planning;
@@ -38,6 +40,23 @@ public sealed class RandomScheduleTests
                     new FaultRequest { Faults = [.. faults.Select(FaultText.Of)] }, limits, seed);
                 return plan.Faults.SequenceEqual(faults) && plan.Faults.All(fault => fault.IfPossible);
             }, iter: 300);
+
+    [Theory]
+    [InlineData(1)]
+    [InlineData(2)]
+    public void A_run_that_the_faults_cannot_cover_is_refused_with_a_duration_that_they_cover(int level)
+    {
+        var week = Ecc with { DurationNanos = 7 * 24 * 3600 * Second };
+
+        var refusal = Assert.Throws<FaultPlanException>(() => Draw(ChaosLevel.All[level], week, seed: 1));
+
+        var hours = int.Parse(Regex.Match(refusal.Message, @"--duration (\d+)h").Groups[1].Value, CultureInfo.InvariantCulture);
+        var advised = week with { DurationNanos = hours * 3600 * Second };
+        var faults = Draw(ChaosLevel.All[level], advised, seed: 2);
+        Assert.InRange(advised.DurationNanos - faults[^1].AtNanos, 0, 60 * Second);
+        var request = new FaultRequest { Faults = [.. faults.Select(FaultText.Of)] };
+        Assert.Equal(faults.Count, FaultPlanCompiler.Compile(request, advised, 2).Faults.Count);
+    }
 
     [Fact]
     public void The_same_seed_draws_the_same_and_another_seed_something_else()
