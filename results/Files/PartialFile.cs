@@ -11,6 +11,7 @@ public sealed class PartialFile : IDisposable
     public const string Suffix = ".partial";
 
     private readonly string _path;
+    private long _wholeLength;
     private bool _closed;
 
     /// <summary>Creates the file. Throws <see cref="ResultsException"/> on failure.</summary>
@@ -25,6 +26,29 @@ public sealed class PartialFile : IDisposable
     }
 
     public FileStream Stream { get; }
+
+    /// <summary>
+    /// Appends all the bytes, or none of them if the disk refuses a part, and empties the buffer either way. A file
+    /// that is written this way must not use <see cref="Stream"/>.
+    /// </summary>
+    public void AppendWhole(MemoryStream pending)
+    {
+        var file = Stream.SafeFileHandle;
+        try
+        {
+            RandomAccess.Write(file, pending.GetBuffer().AsSpan(0, (int)pending.Length), _wholeLength);
+            _wholeLength += pending.Length;
+        }
+        catch (IOException)
+        {
+            RandomAccess.SetLength(file, _wholeLength);
+            throw;
+        }
+        finally
+        {
+            pending.SetLength(0);
+        }
+    }
 
     /// <summary>Closes the file and renames it to its final name, replacing any existing file.</summary>
     public void Complete()

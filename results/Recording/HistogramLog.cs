@@ -24,6 +24,7 @@ internal sealed class HistogramLog : IDisposable
 
     private readonly string _path;
     private readonly PartialFile _file;
+    private readonly MemoryStream _pending = new();
     private readonly StreamWriter _text;
     private readonly IntervalHistogram?[] _cells = new IntervalHistogram?[Window.CellCount];
     private readonly IntervalHistogram _total = new();
@@ -37,7 +38,7 @@ internal sealed class HistogramLog : IDisposable
     {
         _path = path;
         _file = new PartialFile(path);
-        _text = new StreamWriter(_file.Stream, new UTF8Encoding(false), leaveOpen: true) { NewLine = "\n" };
+        _text = new StreamWriter(_pending, new UTF8Encoding(false)) { NewLine = "\n" };
         var seconds = (startedUtc.ToUnixTimeMilliseconds() / 1000.0).ToString("F3", CultureInfo.InvariantCulture);
         var utc = startedUtc.UtcDateTime.ToString("o", CultureInfo.InvariantCulture);
         Write("#[Histogram log format version 1.3]");
@@ -85,7 +86,7 @@ internal sealed class HistogramLog : IDisposable
     public void Flush()
     {
         _text.Flush();
-        _file.Stream.Flush();
+        _file.AppendWhole(_pending);
     }
 
     /// <summary>Completes the file, with a line for each operation and phase.</summary>
@@ -132,6 +133,7 @@ internal sealed class HistogramLog : IDisposable
     private void Close()
     {
         _closed = true;
+        Flush();
         _text.Dispose();
     }
 
