@@ -1,3 +1,4 @@
+using System.Numerics;
 using Testbed.Client;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
@@ -9,7 +10,7 @@ using static System.FormattableString;
 
 namespace Testbed.Harness.Planning;
 
-/// <summary>Checks that there is enough memory and disk space for a run's records, history and check.</summary>
+/// <summary>Checks that there is enough memory and disk space for a run, and that it may open enough files.</summary>
 internal static class RunNeeds
 {
     /// <summary>Disk space that a run leaves free for its summary and report.</summary>
@@ -17,6 +18,12 @@ internal static class RunNeeds
 
     /// <summary>The maximum number of bytes that a built-in node can store.</summary>
     private const double MaxOfNode = 32.0 * (1L << 30);
+
+    /// <summary>The files that the harness has open without a cluster, most of them its own assemblies.</summary>
+    private const int OwnFiles = 216;
+
+    /// <summary>The descriptors for a node's output, log and probes.</summary>
+    private const int FilesPerNode = 6;
 
     private const string Shorten = "use a lower --rate or a shorter --duration";
 
@@ -29,6 +36,24 @@ internal static class RunNeeds
         if (WhyNot(size, store, kind, resultsRoot, room) is { } why)
         {
             throw new ClusterStartException(why);
+        }
+    }
+
+    /// <summary>
+    /// Throws <see cref="ClusterStartException"/> if the limit on open files is too low. Running out would make the
+    /// runtime fail at arbitrary points, and could abort the process.
+    /// </summary>
+    /// <param name="connections">The connections of the load, to all nodes together.</param>
+    /// <param name="runs">The number of such runs in this process at once.</param>
+    public static void RequireFiles(int nodes, long connections, int runs, MachineCapacity room)
+    {
+        var needed = OwnFiles + (runs * ((FilesPerNode * nodes) + connections));
+        if (needed > room.OpenFiles)
+        {
+            var advised = BitOperations.RoundUpToPowerOf2((ulong)needed);
+            throw new ClusterStartException(
+                Invariant($"these nodes and connections need about {needed} open files, but the limit is {room.OpenFiles}; ")
+                + Invariant($"raise it: ulimit -n {advised}"));
         }
     }
 

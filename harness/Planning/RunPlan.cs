@@ -69,9 +69,18 @@ internal sealed record RunPlan : SurveyedRun
         }
     }
 
-    /// <inheritdoc cref="RunNeeds.Require"/>
-    public void RequireRoom() =>
-        RunNeeds.Require(Size, Store, Place.Kind, Output.ResultsRoot, Context.RoomOf(Output.ResultsRoot));
+    /// <summary>Throws <see cref="ClusterStartException"/> if this machine has no room for the run.</summary>
+    public void RequireRoom()
+    {
+        var room = Context.RoomOf(Output.ResultsRoot);
+        RunNeeds.Require(Size, Store, Place.Kind, Output.ResultsRoot, room);
+
+        // Each store client has a connection to every node, and perhaps a pool. A pinned one has only its own node.
+        var pooled = ConnectionPlan.Of(Load, Store, Workload).Open - 1L;
+        var connections = Load.Connections * (Store.Nodes + pooled);
+        connections += Load.PinsClients ? Store.Nodes * (1 + pooled) : 0;
+        RunNeeds.RequireFiles(Store.Nodes, connections, runs: Context.SideBySide is null ? 1 : 2, room);
+    }
 
     /// <summary>Returns the options of the load. The caller must set the numbers of connections.</summary>
     public LoadOptions ForLoad(ICluster cluster) => new()

@@ -1,6 +1,7 @@
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Load.Generators;
+using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
@@ -42,6 +43,7 @@ internal sealed class RunSession(
             _disk.Try(() => directory.Write(RunManifest.WithRate(directory.ReadManifest(), rate)));
         }
 
+        found = found with { Interrupted = interruption.OfRun.IsCancellationRequested && !IsSettled(found) };
         var metrics = recording.Finish();
         found = WithKeptOutages(WithFreshOutages(found, metrics), metrics);
         found = app?.AddTo(found, metrics.Outages, metrics.ProxyPauses) ?? found;
@@ -62,7 +64,6 @@ internal sealed class RunSession(
             Metrics = metrics with { Outages = [.. metrics.Outages.Select(outages.Describe)] },
             FillsMisses = workload.Spec.FillsMisses,
             Schedule = run.Schedule.Faults,
-            Interrupted = interruption.OfRun.IsCancellationRequested,
             StoppedBy = recording.FailFast?.Found,
             LinkProxy = run.Network is not null
                 || (run.Place.Containers is null && run.Schedule.Faults.Any(fault => fault.Kind.NeedsLinkProxy)),
@@ -76,6 +77,14 @@ internal sealed class RunSession(
         };
         return summary.Build(directory, Reactions.Add(run.Store, found, _crashes.All), run.Thresholds, _disk);
     }
+
+    /// <summary>
+    /// Returns true if the run has seen all that its verdict needs, so that Ctrl-C changes nothing. It could still be
+    /// the cause of a crash, or have cut short the time that a user's store gets to repair itself.
+    /// </summary>
+    private bool IsSettled(RunFindings found) =>
+        found is { FinalRead: not null, Replicas: not null, FinalState: not { NeedsAttention: true } }
+        && _crashes.All.Count == 0;
 
     private static RunFindings WithFreshOutages(RunFindings found, RunMetrics metrics)
     {
@@ -141,6 +150,15 @@ internal sealed class RunSession(
         catch (OperationCanceledException) when (cancel.IsCancellationRequested)
         {
             // The user pressed Ctrl-C. Keep the results collected so far.
+        }
+        catch (Exception e) when (FileHandles.AreExhausted(e))
+        {
+            var found = phases?.Found ?? new();
+            var cause = new Cause(CauseKind.ClientFailed, "the harness reached its limit on open files")
+            {
+                Remedy = "raise it with ulimit -n",
+            };
+            return found with { Causes = [.. found.Causes, cause] };
         }
         catch (ResultsException e)
         {

@@ -32,6 +32,23 @@ public sealed partial class WholeRunTests
     }
 
     [Theory]
+    [InlineData(1, 256, null)]
+    [InlineData(64, 256, "need about 426 open files, but the limit is 256; raise it: ulimit -n 512")]
+    [InlineData(64, 512, null)]
+    public void Too_few_open_files_are_refused_before_the_start(int connections, int limit, string? why)
+    {
+        var (summary, _) = Run(Options with
+        {
+            Spec = Options.Spec.With(Flags.Connections, connections),
+            RoomOf = _ => new MachineCapacity(16 * Gibibyte, null) { OpenFiles = limit },
+        });
+
+        Assert.Equal(why is null ? VerdictKind.Valid : VerdictKind.Void, summary.Verdict);
+        Assert.EndsWith(why ?? "", summary.VerdictReason, StringComparison.Ordinal);
+        Assert.Equal(why is not null, _store.Data.Submitted.Count == 0);
+    }
+
+    [Theory]
     [InlineData("kill:n1@1s for 6s", VerdictKind.Valid)]
     [InlineData("kill:n1@6s for 1s", VerdictKind.Void)]
     public void A_filling_disk_ends_the_load_and_the_run_passes_only_if_its_faults_came(

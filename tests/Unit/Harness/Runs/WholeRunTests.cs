@@ -354,6 +354,23 @@ public sealed partial class WholeRunTests : IDisposable
         Assert.True(_host.IsDisposed);
     }
 
+    [Fact]
+    public void Ctrl_C_during_the_check_keeps_the_verdict()
+    {
+        _view.Began += phase =>
+        {
+            if (phase == "check")
+            {
+                _ctrlC.Cancel();
+            }
+        };
+
+        var (summary, _) = Run(With("kill:n1@2s for 3s"));
+
+        Assert.True(_ctrlC.IsCancellationRequested);
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
+    }
+
     private static (VerdictKind, int, bool) Ending(Summary summary) =>
         (summary.Verdict, summary.ExitCode, summary.Complete);
 
