@@ -37,6 +37,9 @@ public enum GateDoubt
     Noise,
 
     IncompleteResources,
+
+    /// <summary>So many runs could not judge a threshold that it may have been missed.</summary>
+    UnjudgedThreshold,
 }
 
 /// <summary>The decision to run another round or to end the series.</summary>

@@ -187,6 +187,11 @@ public sealed class GateAssessment
 
     private GateDoubt? FindDoubt()
     {
+        if (samples.Thresholds.Any(threshold => !threshold.IsMet))
+        {
+            return GateDoubt.UnjudgedThreshold;
+        }
+
         if (checks.Contains(FailState.Open) || outcomes.Any(IsSuspicious))
         {
             return state.Rounds.Sum(share => share.Done) < SeriesJudge.MinGateRounds

@@ -86,7 +86,7 @@ internal static class Flags
 
     public static readonly Flag<bool> Tls = Add(OfCluster, "--tls", Forms.Switch,
         "Enables mTLS between nodes, clients and the harness, with a generated certificate (built-in stores only). "
-        + "On by default on Kubernetes; --tls=false turns it off.");
+        + "On by default on Kubernetes and with a remote Docker engine; --tls=false turns it off.");
 
     // The name TESTBED_CLUSTER is taken: it tells a node which cluster it belongs to.
     public static readonly Flag<ClusterKind> Cluster = Add(OfCluster, new Flag<ClusterKind>(

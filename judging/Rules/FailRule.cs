@@ -49,11 +49,9 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
                 : outcome.Verdict == MetricVerdict.Worse == IsRise ? FailState.Failed : FailState.Kept;
         }
 
-        // Any increase from zero exceeds every limit.
-        double? ratio = outcome.Ratio ?? (outcome.CandidateMedian / outcome.BaselineMedian);
-        if (!IsBeyond(ratio))
+        if (!IsBeyond(outcome))
         {
-            return FailState.Kept;
+            return HoldsOnlyByMean(outcome) ? FailState.Open : FailState.Kept;
         }
 
         bool isCertain = outcome.Metric.IsCounted
@@ -62,14 +60,22 @@ public sealed partial record FailRule(string Metric, bool IsRise, double Change)
     }
 
     /// <summary>Returns true if the mean satisfies the rule but the interval does not rule out a violation.</summary>
-    public bool HoldsOnlyByMean(MetricOutcome outcome) => Judge(outcome) == FailState.Kept
-        && !outcome.Metric.IsCounted && outcome is not { Ratio: null, Lower: 0, Higher: 0 }
-        && !outcome.StaysWithin(1 + Change, IsRise);
+    public bool HoldsOnlyByMean(MetricOutcome outcome) => !outcome.HasNoAnswer && !IsBeyond(outcome)
+        && !outcome.Metric.IsCounted && !IsRuledOut(outcome);
 
     public override string ToString() => string.Create(
         CultureInfo.InvariantCulture, $"{Metric}{(IsRise ? ">+" : "<")}{Change * 100:0.##}%");
 
-    private bool IsBeyond(double? ratio) => IsRise ? ratio > 1 + Change : ratio < 1 + Change;
+    /// <summary>A value of zero leaves no ratio. The rule then holds if no pair changed in its direction.</summary>
+    private bool IsRuledOut(MetricOutcome outcome) => outcome.Ratio is null
+        ? (IsRise ? outcome.Higher : outcome.Lower) == 0 : outcome.StaysWithin(1 + Change, IsRise);
+
+    private bool IsBeyond(MetricOutcome outcome)
+    {
+        // Any increase from zero exceeds every limit.
+        double? ratio = outcome.Ratio ?? (outcome.CandidateMedian / outcome.BaselineMedian);
+        return IsRise ? ratio > 1 + Change : ratio < 1 + Change;
+    }
 
     [GeneratedRegex(@"^\s*(?<figure>[a-z][\w. -]*?)\s*(?<sign>[<>])\s*(?<change>[+-]?\d+([.,]\d+)?)\s*%\s*$",
         RegexOptions.IgnoreCase | RegexOptions.CultureInvariant)]

@@ -9,6 +9,7 @@ namespace Testbed.Reports;
 internal static class PhaseValues
 {
     private const string Hidden = "a pause of the harness or its relay may have hidden an outage, or a part of one";
+    private const string Unended = "an outage lasted until the end of the run";
 
     public static MetricValue Latency(
         Summary run, string phase, string thing, Func<string, bool> isAbout, LatencyPoint point)
@@ -64,9 +65,19 @@ internal static class PhaseValues
         }
 
         var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
+        if (run.Outages?.LastOrDefault() is { HasEnded: false } last && IsDown(last) && Meets(last))
+        {
+            return LowerBound(value, double.PositiveInfinity, Unended);
+        }
+
         long hidden = nanos(down) == 0 ? 0 : run.Outages?.Sum(outage => outage.HiddenNs) ?? 0;
         long blind = run.Blind?.Sum(period => period.LengthNs) ?? 0;
         return LowerBound(value, nanos(down) + Math.Max(hidden, blind), Hidden);
+
+        bool IsDown(Outage outage) => thing is null || (thing == "read" ? outage.ReadNs : outage.WriteNs) > 0;
+
+        bool Meets(Outage outage) =>
+            phase == PhaseNames.Measured || run.Phases.Any(span => span.Name == phase && span.EndNs > outage.StartNs);
     }
 
     public static MetricValue WorstOutage(Summary run)
@@ -88,7 +99,7 @@ internal static class PhaseValues
 
         if (outages.Any(outage => !outage.HasEnded) || beside.Exists(outage => !outage.HasEnded))
         {
-            return LowerBound(value, double.PositiveInfinity, "an outage lasted until the end of the run");
+            return LowerBound(value, double.PositiveInfinity, Unended);
         }
 
         if (beside.Exists(outage => outage.WasCutShort))

@@ -55,16 +55,13 @@ internal static class CompareText
         return PlainAnswer.Of(model);
     }
 
-    /// <summary>
-    /// Lists the rules that failed, are undecided, or hold only on average, whichever is most severe.
-    /// </summary>
+    /// <summary>Lists the rules that failed, or else those that are undecided.</summary>
     private static string Rules(ComparisonModel model)
     {
         string? Those(string words, Func<FailFinding, bool> wanted) => model.Fails.Any(wanted)
             ? $"; {words}: {string.Join(", ", model.Fails.Where(wanted).Select(f => f.Rule))}" : null;
         return Those("FAILED", f => f.State == FailState.Failed)
-            ?? Those("not decided", f => f.State == FailState.Open)
-            ?? Those("held only on average", f => f.HoldsOnlyByMean) ?? "";
+            ?? Those("not decided", f => f.State == FailState.Open) ?? "";
     }
 
     /// <summary>Lists the key ratios: stored bytes, CPU and p99 latency.</summary>

@@ -5,9 +5,6 @@ namespace Testbed.Reports;
 /// <summary>The outcome of a <c>--fail-on</c> rule.</summary>
 internal sealed record FailFinding(FailRule Rule, FailState State, string Sentence)
 {
-    /// <summary>True if the mean satisfies the rule but the interval does not rule out a violation.</summary>
-    public bool HoldsOnlyByMean { get; private init; }
-
     /// <summary>The samples of the check, or null if the rule does not refer to one.</summary>
     public PairedCheck? Check { get; private init; }
 
@@ -24,11 +21,9 @@ internal sealed record FailFinding(FailRule Rule, FailState State, string Senten
         string change = CompareText.Change(outcome);
         if (rule.HoldsOnlyByMean(outcome))
         {
-            string sentence = $"{rule} holds only on average: {change}, but a change beyond the limit is not ruled out";
-            return new FailFinding(rule, state, sentence) { HoldsOnlyByMean = true };
+            change += ", but a change beyond the limit is not ruled out; more pairs are needed";
         }
-
-        if (state == FailState.Open && !outcome.HasNoAnswer)
+        else if (state == FailState.Open && !outcome.HasNoAnswer)
         {
             change += $", which may be chance; {(outcome.PairsNeeded is null ? "more" : pairsNeeded)} pairs are needed";
         }

@@ -97,7 +97,7 @@ internal static class GateDocument
             "checks", o.Metric.Name, 0, o.State == FailState.Failed ? o.Sentence : null,
             o.State is null or FailState.Open || o.Samples.IsTooNoisy ? "not decided: " + o.Sentence : null)));
         cases.AddRange(gate.Series.Limits.Select(l => new JUnitCase(
-            "limits", l.Limit, 0, l.IsMissed ? GateHeadline.Kept(l) : null, null)));
+            "limits", l.Limit, 0, l.IsMet ? null : GateHeadline.Kept(l), null)));
         cases.Add(new JUnitCase("gate", "verdict", gate.Seconds,
             gate.Verdict == GateVerdict.Passed ? null : GateHeadline.WithCause(gate), null));
         return cases;

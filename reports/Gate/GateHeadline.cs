@@ -42,8 +42,12 @@ internal static class GateHeadline
 
     public static string IntervalText(MetricOutcome outcome) => CompareText.Range(outcome.DecidingInterval);
 
-    public static string Kept(GateThreshold threshold) =>
-        $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {threshold.Runs} runs of the candidate";
+    public static string Kept(GateThreshold threshold)
+    {
+        int runs = threshold.Runs + threshold.Unjudged;
+        string unjudged = threshold.Unjudged == 0 ? "" : $", and not judged in {threshold.Unjudged}";
+        return $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {runs} runs of the candidate{unjudged}";
+    }
 
     private static string Doubt(GateFindings gate) => gate.Doubt switch
     {
@@ -51,6 +55,7 @@ internal static class GateHeadline
             "time ran out before every kind of round had enough pairs for a verdict; increase --budget",
         GateDoubt.TooFewRounds => $"time ran out after {Units.Count(gate.Series.Pairs, "pair")} of runs, and a verdict "
             + $"needs {SeriesJudge.MinGateRounds}; increase --budget",
+        GateDoubt.UnjudgedThreshold => string.Join("; ", gate.Series.Limits.Where(l => !l.IsMet).Select(Kept)),
         GateDoubt.LopsidedDiscards => Discards(GateAssessment.BlameDiscards(gate.Series.Samples.Discarded)),
         GateDoubt.IncompleteResources => "no regression was seen, but " + gate.Series.Model!.IncompleteResources,
         GateDoubt.Suspicion => List(gate, GateAssessment.IsSuspicious, FailState.Open)

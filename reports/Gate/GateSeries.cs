@@ -52,10 +52,11 @@ public sealed class GateSeries(double margin)
     public IReadOnlyList<GateThreshold> Limits =>
     [
         .. from finding in Kept.SelectMany(attempt => attempt.Candidate.Summary.Limits)
-           where finding.IsMet is not null
            group finding by finding.Limit into same
-           select new GateThreshold(same.Key, same.Count(finding => finding.IsMet == false), same.Count())
+           let unjudged = same.Count(finding => finding.IsMet is null)
+           select new GateThreshold(same.Key, same.Count(finding => finding.IsMet == false), same.Count() - unjudged)
            {
+               Unjudged = unjudged,
                IsOfIncidents = Thresholds.Any(each => each.Text == same.Key && each.Metric.IsOfIncidents),
            },
     ];

@@ -64,8 +64,15 @@ internal static class AnswerNews
         }
     }
 
-    private static string? LossAdvice(Summary summary) =>
-        summary.ExitCode == 0 ? "add --limit \"lost <= 0%\" if lost writes should fail the run" : null;
+    private static string? LossAdvice(Summary summary)
+    {
+        if (summary.ExitCode == 0 && summary.Limits.Count == 0)
+        {
+            return "add --limit \"lost <= 0%\" if lost writes should fail the run";
+        }
+
+        return summary.Causes.FirstOrDefault(cause => cause.Kind == CauseKind.WritesLost)?.Remedy;
+    }
 
     private static string Writes(long count, string noun) => Units.Count(count, noun) + (count == 1 ? " was" : " were");
 

@@ -35,7 +35,8 @@ public static class SummaryForms
     });
 
     /// <summary>
-    /// Returns one test case for the verdict and one for each threshold. Names are stable across runs with the same
+    /// Returns one test case for the verdict and one for each threshold. A case fails exactly if the exit code is
+    /// not 0. Names are stable across runs with the same
     /// workload or first label, so that CI servers can track them.
     /// </summary>
     public static IReadOnlyList<JUnitCase> Cases(RunData run)
@@ -46,7 +47,7 @@ public static class SummaryForms
         RunHeadline headline = RunHeadline.Of(new Findings(run));
         string standing = $"{summary.Verdict.Headline()}: {string.Join('\n', headline.Facts.Prepend(headline.Answer))}";
         bool isValid = summary.Verdict == VerdictKind.Valid;
-        string becauseOfVerdict = isValid ? "" : $" because the run is {summary.Verdict.Word()}";
+        bool counts = summary.Verdict.Counts();
         string claim = summary switch
         {
             { Isolation: not null } => "transactions are isolated",
@@ -57,7 +58,7 @@ public static class SummaryForms
         [
             new JUnitCase(
                 suite, claim, summary.MeasuredNs / 1e9,
-                summary.Verdict.Counts() ? null : standing,
+                counts ? null : standing,
 
                 // Report the test case as skipped if the anomalies violate none of the store's declared guarantees.
                 isValid ? null : standing)
@@ -68,12 +69,20 @@ public static class SummaryForms
             },
             .. summary.Causes.Where(cause => cause.Kind == CauseKind.PartlyJudged).Select(cause => new JUnitCase(
                 suite, cause.Promise is { } promise ? PromiseText.Of(promise) : "recovery", 0, null, cause.Detail)),
-            .. summary.Limits.Select(threshold => new JUnitCase(
-                suite, threshold.Limit, 0, threshold.IsMet == false ? $"missed: {threshold.Found}" : null,
-                threshold.IsMet is null ? $"not evaluated{becauseOfVerdict}: {threshold.Found}" : null)
-            {
-                Output = threshold.Found,
-            }),
+            .. summary.Causes.Where(cause => counts && cause.Threshold is null && Fails(cause))
+                .Select(cause => new JUnitCase(suite, "the run passes", 0, cause.Detail, null)),
+            .. summary.Limits.Select(threshold => CaseOf(threshold) with { Output = threshold.Found }),
         ];
+
+        static bool Fails(Cause cause) => VerdictTable.ExitCodeOf(cause) != VerdictTable.OkExitCode;
+
+        JUnitCase CaseOf(ThresholdFinding threshold) => threshold.IsMet switch
+        {
+            true => new JUnitCase(suite, threshold.Limit, 0, null, null),
+            false => new JUnitCase(suite, threshold.Limit, 0, $"missed: {threshold.Found}", null),
+            null when counts => new JUnitCase(suite, threshold.Limit, 0, $"not judged: {threshold.Found}", null),
+            null => new JUnitCase(
+                suite, threshold.Limit, 0, null, $"not evaluated because the run is {summary.Verdict.Word()}: {threshold.Found}"),
+        };
     }
 }

@@ -51,7 +51,8 @@ internal static class VerdictNews
         // Data loss or a stopped node already explains why some guarantees could not be checked.
         return
         [
-            .. harm, .. harm.Length > 0 ? [] : Of(NewsRank.NotTested, CauseKind.PartlyJudged),
+            .. harm, .. Of(NewsRank.NotTested, CauseKind.NotShown),
+            .. harm.Length > 0 ? [] : Of(NewsRank.NotTested, CauseKind.PartlyJudged),
             .. Of(NewsRank.NotTested, CauseKind.EndedEarly), .. Of(NewsRank.NotTested, CauseKind.AllowedOutage),
             .. MissedLimits(summary),
         ];

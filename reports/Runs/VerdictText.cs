@@ -22,6 +22,7 @@ public static class VerdictText
 
             // Data loss or a stopped node already explains why some guarantees could not be checked.
             clauses.AddRange(allowed.Length > 0 ? allowed : Details(CauseKind.PartlyJudged).Distinct());
+            clauses.AddRange(Details(CauseKind.NotShown));
         }
         else if (verdict == VerdictKind.Invalid)
         {

@@ -59,8 +59,4 @@ public sealed record SweepRun(int Cell, int Side, int Round, RunData Run, bool C
 
     /// <summary>True for a usable run of a main round.</summary>
     internal bool IsMain => Counts && Run.Manifest.Round == RoundKind.Main;
-
-    /// <summary>Returns true if the run's metrics may be compared.</summary>
-    public static bool IsUsable(Summary run) =>
-        run.ExitCode is VerdictTable.OkExitCode or VerdictTable.MissedExitCode && run.Verdict.Counts();
 }

@@ -37,9 +37,9 @@ public static class AppWords
             AppHealth.FailedBeforeFault =>
                 new(CauseKind.AppNotTested, $"the application began to fail before any fault: it {app.LastFailure}"),
             _ when isCutShort => new(CauseKind.AppNotTested, "failovers were left out, because " + Unsteady),
-            AppHealth.Unclear => new(CauseKind.PartlyJudged, Unsteady + ", too soon to judge it"),
+            AppHealth.Unclear => new(CauseKind.NotShown, Unsteady + ", too soon to judge it"),
             _ when app.Recoveries.Any(each => !each.IsBack) =>
-                new(CauseKind.PartlyJudged, "the application's downtime could not be measured"),
+                new(CauseKind.NotShown, "the application's downtime could not be measured"),
             _ => null,
         };
         if (ofHealth is not null)

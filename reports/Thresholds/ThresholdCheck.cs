@@ -5,6 +5,8 @@ namespace Testbed.Reports;
 /// <summary>Evaluates thresholds against a run's results.</summary>
 public static class ThresholdCheck
 {
+    private const string LostName = "lost";
+
     /// <summary>
     /// Adds the threshold results to the summary. If a valid run fails a threshold, its exit code and reason reflect
     /// that. Thresholds are not evaluated for other runs, whose metrics are unreliable. A threshold is also skipped if
@@ -40,7 +42,7 @@ public static class ThresholdCheck
             else if (counts && finding.IsMet is null)
             {
                 string detail = $"the limit \"{finding.Limit}\" was not judged, because {threshold.WhyNotJudged(run)}";
-                excused.Add(new Cause(CauseKind.PartlyJudged, detail) { Threshold = finding.Limit });
+                excused.Add(new Cause(CauseKind.NotShown, detail) { Threshold = finding.Limit });
             }
         }
 
@@ -62,6 +64,38 @@ public static class ThresholdCheck
 
         string details = string.Join(" and ", missed.Select(cause => cause.Detail));
         return run.WithCauses(missed) with { Limits = findings, VerdictReason = $"{run.VerdictReason}, but {details}" };
+    }
+
+    /// <summary>
+    /// Fails a test of failovers that lost writes of the load or the application. A threshold on those writes decides
+    /// instead, if there is one.
+    /// </summary>
+    public static Summary JudgeLosses(Summary run, IReadOnlyList<Threshold> thresholds)
+    {
+        if (run.Failovers is not { Planned: > 0 } || !VerdictTable.AllowsThresholds(run.Causes))
+        {
+            return run;
+        }
+
+        List<Cause> causes = [];
+        if (PhaseValues.Lost(run).Value > 0 && !IsLimited(LostName))
+        {
+            causes.Add(Lost("acknowledged writes were lost", LostName));
+        }
+
+        if (run.App?.Losses is { Lost: > 0 } && !IsLimited(AppLimits.LostName))
+        {
+            causes.Add(Lost("writes of the application were lost", AppLimits.LostName));
+        }
+
+        return run.WithCauses(causes);
+
+        bool IsLimited(string metric) => thresholds.Any(threshold => threshold.Metric.Name == metric);
+
+        static Cause Lost(string detail, string metric) => new(CauseKind.WritesLost, detail)
+        {
+            Remedy = $"if some loss is acceptable, allow it, as with --limit \"{metric} < 1%\"",
+        };
     }
 
     /// <summary>

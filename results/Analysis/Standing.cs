@@ -41,19 +41,29 @@ public sealed record Standing(string Word, Look Look)
         var isInvalid = summary.Verdict == VerdictKind.Invalid;
         var stop = summary.Reactions?.FirstOrDefault(reaction => reaction.IsStop && reaction.IsUnfair == isInvalid);
         var lacksSuccess = SuccessRule.WhyNoProof(summary.Operations) is not null;
-        var isPartlyJudged =
-            summary.Causes.Any(cause => cause.Kind is CauseKind.PartlyJudged or CauseKind.NodeLeftDown);
-        var hasEndedEarly = summary.Causes.Any(cause => cause.Kind == CauseKind.EndedEarly);
+        var isPartlyJudged = Has(CauseKind.PartlyJudged) || Has(CauseKind.NodeLeftDown);
         return summary switch
         {
-            { ExitCode: VerdictTable.MissedExitCode } => "LIMIT MISSED",
+            { ExitCode: VerdictTable.MissedExitCode } => Miss(),
             { Verdict: not VerdictKind.Found } when stop is not null => stop.Verb.ToUpperInvariant(),
             { Verdict: VerdictKind.Valid, DeclaredLost: not null } => "DATA LOST",
             { Verdict: VerdictKind.Valid, Complete: false } => "NOT COMPLETE",
             { Verdict: VerdictKind.Valid or VerdictKind.Found } when lacksSuccess => "NO SUCCESS",
-            { Verdict: VerdictKind.Valid or VerdictKind.Found } when hasEndedEarly => "ENDED EARLY",
+            { Verdict: VerdictKind.Valid or VerdictKind.Found } when Has(CauseKind.EndedEarly) => "ENDED EARLY",
+            { Verdict: VerdictKind.Valid or VerdictKind.Found } when Has(CauseKind.NotShown) => "PARTLY JUDGED",
             { Verdict: VerdictKind.Valid } when isPartlyJudged => "PARTLY JUDGED",
             _ => null,
         };
+
+        string Miss() => summary switch
+        {
+            _ when Has(CauseKind.ThresholdMissed) => "LIMIT MISSED",
+            _ when Has(CauseKind.NoSinglePrimary) => "NO SINGLE PRIMARY",
+            _ when Has(CauseKind.AppNotRecovered) => "NOT RECOVERED",
+            _ when Has(CauseKind.WritesLost) => "WRITES LOST",
+            _ => "LIMIT MISSED",
+        };
+
+        bool Has(CauseKind kind) => summary.Causes.Any(cause => cause.Kind == kind);
     }
 }

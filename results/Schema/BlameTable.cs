@@ -61,6 +61,8 @@ public static class BlameTable
         [CauseKind.AllowedDataLoss] = new(Blame.Store),
         [CauseKind.AllowedOutage] = new(Blame.Store),
         [CauseKind.NodeLeftDown] = new(Blame.Store),
+        [CauseKind.NoSinglePrimary] = new(Blame.Store),
+        [CauseKind.WritesLost] = new(Blame.Store),
 
         [CauseKind.PortTaken] = new(Blame.Machine, IsTransient: true),
         [CauseKind.NodeKilled] = new(Blame.Machine, IsTransient: true),
@@ -83,6 +85,7 @@ public static class BlameTable
         [CauseKind.NotRecorded] = new(Blame.Test),
         [CauseKind.PromiseNotJudged] = new(Blame.Test),
         [CauseKind.PartlyJudged] = new(Blame.Test),
+        [CauseKind.NotShown] = new(Blame.Test),
         [CauseKind.AppNotTested] = new(Blame.Test),
 
         [CauseKind.AppNotRecovered] = new(Blame.Application),

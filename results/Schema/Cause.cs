@@ -130,6 +130,15 @@ public enum CauseKind
 
     /// <summary>One of the user's containers or Pods was still down when the run ended.</summary>
     NodeLeftDown,
+
+    /// <summary>A threshold, or the application of <c>--app</c>, could not be judged.</summary>
+    NotShown,
+
+    /// <summary>A user's store had several primaries, or none, when the run ended.</summary>
+    NoSinglePrimary,
+
+    /// <summary>A test of failovers lost acknowledged writes, and no threshold allows that.</summary>
+    WritesLost,
 }
 
 /// <summary>One cause of a run's verdict. Programs may rely on every field except <paramref name="Detail"/>.</summary>

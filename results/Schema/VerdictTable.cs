@@ -32,12 +32,16 @@ public static class VerdictTable
         new(VerdictKind.Unknown, UndecidedExitCode, CauseKind.CheckUndecided, CauseKind.PromiseNotJudged),
         new(VerdictKind.Found, OkExitCode,
             CauseKind.AllowedAnomaly, CauseKind.AppNotRecovered, CauseKind.AppLostWrites),
-        new(VerdictKind.Valid, MissedExitCode, CauseKind.ThresholdMissed),
-        new(VerdictKind.Valid, UndecidedExitCode, CauseKind.NodeLeftDown),
+        new(VerdictKind.Valid, OkExitCode, CauseKind.ThresholdMissed, CauseKind.NoSinglePrimary, CauseKind.WritesLost),
+        new(VerdictKind.Valid, UndecidedExitCode, CauseKind.NodeLeftDown, CauseKind.NotShown),
         new(VerdictKind.Valid, OkExitCode,
             CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged,
             CauseKind.EndedEarly),
     ];
+
+    /// <summary>The causes that fail a run in which the store kept its promises, whatever their row.</summary>
+    private static readonly CauseKind[] Misses =
+        [CauseKind.ThresholdMissed, CauseKind.NoSinglePrimary, CauseKind.WritesLost, CauseKind.AppNotRecovered];
 
     /// <summary>Sorts causes, most severe first. Causes in the same row keep their order.</summary>
     public static IReadOnlyList<Cause> Sorted(IEnumerable<Cause> causes) => [.. causes.OrderBy(RankOf)];
@@ -59,8 +63,8 @@ public static class VerdictTable
             return InterruptedExitCode;
         }
 
-        // A failed threshold is a definite result, so it takes precedence over a guarantee that could not be checked.
-        if (AllowsThresholds(causes) && causes.Any(cause => cause.Kind == CauseKind.ThresholdMissed))
+        // A miss is a definite result, so it takes precedence over anything that could not be judged.
+        if (AllowsThresholds(causes) && causes.Any(cause => Misses.Contains(cause.Kind)))
         {
             return MissedExitCode;
         }
@@ -74,6 +78,11 @@ public static class VerdictTable
     /// </summary>
     public static bool AllowsThresholds(IEnumerable<Cause> causes) =>
         causes.All(cause => cause.Kind == CauseKind.PromiseNotJudged || VerdictOf(cause).Counts());
+
+    /// <summary>Returns true if the run's metrics may be compared, whatever became of its thresholds.</summary>
+    public static bool HasUsableMetrics(this Summary run) => run.Verdict.Counts()
+        && run.ExitCode is OkExitCode or MissedExitCode or UndecidedExitCode
+        && run.Causes.All(cause => cause.Kind != CauseKind.NodeLeftDown);
 
     /// <summary>Returns a copy of the summary with the causes added and the verdict and exit code recomputed.</summary>
     public static Summary WithCauses(this Summary summary, params IEnumerable<Cause> further)

@@ -7,8 +7,9 @@ cd "$(dirname "$0")/../.."
 results=$(mktemp -d)
 trap 'rm -rf "$results"' EXIT
 
-# The README's caption describes this run.
-"${HARNESS:-./harness.sh}" run --system redis --nodes 3 --durability os --failovers 2 --failover-by partition --rate 500 --results "$results/runs" "$@"
+# The README's caption describes this run. It loses writes, and so exits with 1.
+"${HARNESS:-./harness.sh}" run --system redis --nodes 3 --durability os --failovers 2 --failover-by partition --rate 500 --results "$results/runs" "$@" \
+  || [ $? = 1 ]
 
 options=(--headless --hide-scrollbars --window-size=1100,805 --user-data-dir="$results/browser")
 if [ "$(id -u)" = 0 ]; then

@@ -47,7 +47,7 @@ class PodTrial(Trial):
         self.text = (run / "summary.txt").read_text()
         manifest = json.loads((run / "manifest.json").read_text())
         self.services = {each["node"]: each["container"] for each in manifest.get("containers") or []}
-        self.expect(result.returncode == 0, f"exit code {result.returncode}: {summary['verdict_reason']}")
+        self.check_exit_code(result.returncode, summary)
         self.rows.append(f"verdict: {summary['verdict']}")
 
         # Other faults leave no trace in Kubernetes, so only a single one can be timed.

@@ -52,7 +52,8 @@ class Trial:
         services = {each["Name"].lstrip("/"): service for service, each in self.project.containers().items()}
         self.shown = {services[each["container"]]: each["service"] for each in manifest.get("containers") or []}
         self.services = {each["node"]: services[each["container"]] for each in manifest.get("containers") or []}
-        self.expect(last.returncode == 0 or not self.shape.fails_over, f"exit code {last.returncode}: {summary['verdict_reason']}")
+        if self.shape.fails_over:
+            self.check_exit_code(last.returncode, summary)
 
         kills = [(time, service) for time, action, service in self.events if action == "kill"]
         self.check_containers(kills)
@@ -106,6 +107,10 @@ class Trial:
         lengths = [seconds] + [run_outages[index]["write_ns"] / 1e9 for index in attempt["outages"][:1]]
         is_close = min(abs(each - outage.seconds) for each in lengths) <= max(TOLERANCE_SECONDS, RELATIVE_TOLERANCE * outage.seconds)
         self.expect(is_close or not is_timed, f"the outage of failover {attempt['fault_id']} differs from the application's")
+
+    def check_exit_code(self, code, summary):
+        has_lost = summary["check"].get("lost_writes") or summary["check"].get("suspect_writes")
+        self.expect(code == (1 if has_lost else 0), f"exit code {code}: {summary['verdict_reason']}")
 
     def check_losses(self, reported):
         lost = self.application.lost()

@@ -137,7 +137,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             ClientCounters = found.ClientCounters,
             Notes = [.. notes.Select(store.NameTunnels).Select(store.System.Redact)],
         };
-        return ThresholdCheck.Judge(summary with
+        summary = summary with
         {
             Failovers = RunFailovers.Of(asked.Failovers, store.RoleRules(), summary, found, directory, disk),
             Judgements = [.. RunJudgements.Of(summary, found.PlannedFaults, store.Nodes)
@@ -145,7 +145,9 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Outages = Downtime.WithLosses(summary, check),
             WhileDown = metrics.Times is { } times
                 ? Downtime.WhileDown(summary, [.. rows.Where(TakesAway)], store.Nodes, () => times) : null,
-        }, thresholds.All);
+        };
+        summary = ThresholdCheck.JudgeLosses(summary, thresholds.All);
+        return ThresholdCheck.Judge(summary, thresholds.All);
 
         bool TakesAway(FaultRow row) => !store.System.Actions.Contains(row.Kind)
             && asked.Trigger is null

@@ -151,6 +151,12 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             yield return new Cause(CauseKind.NodeLeftDown, $"{node} was still down when the run ended") { Node = node };
         }
 
+        if (found.FinalState is { Leadership: Leadership.TooManyPrimaries or Leadership.NoPrimary } state)
+        {
+            yield return new Cause(
+                CauseKind.NoSinglePrimary, Invariant($"the store had {state.Primaries.Count} primaries when the run ended"));
+        }
+
         if (found.StoppedBy is { } violation && !promises.HasAnomalies)
         {
             yield return new Cause(CauseKind.CheckersDisagree,

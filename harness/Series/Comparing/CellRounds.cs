@@ -3,6 +3,7 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;
 
@@ -102,7 +103,7 @@ internal sealed class CellRounds
     /// <summary>Returns a run that proved nothing, unless a run is invalid or was interrupted.</summary>
     private static FinishedRun? FindOverloaded(IReadOnlyList<FinishedRun> round) =>
         round.Any(run => run.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted)
-            ? null : round.FirstOrDefault(run => !SweepRun.IsUsable(run.Summary));
+            ? null : round.FirstOrDefault(run => !run.Summary.HasUsableMetrics());
 
     private Decision? Next() => _series.Cancel.IsCancellationRequested ? null
         : _rounds.Decide(_rules, ComparisonSamples.From(_options.Plan!, _runs, _rules));
@@ -112,7 +113,7 @@ internal sealed class CellRounds
     {
         ExitCode = round.Select(run => run.Summary.ExitCode).Aggregate(ExitCode, ExitCodes.Worse);
         InvalidRun = round.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid);
-        if (round.FirstOrDefault(run => !SweepRun.IsUsable(run.Summary)) is not { } unusable)
+        if (round.FirstOrDefault(run => !run.Summary.HasUsableMetrics()) is not { } unusable)
         {
             return true;
         }

@@ -213,7 +213,7 @@ internal static class CompareExecutor
                 }
             }
 
-            var counts = SweepRun.IsUsable(data.Summary);
+            var counts = data.Summary.HasUsableMetrics();
             runs.Add(new SweepRun(cell, side, round, data, counts));
             if (!counts)
             {

@@ -72,7 +72,7 @@ internal static class CompareFlags
 
     public static readonly Flag<IReadOnlyList<FailRule>> FailOn = new(
         "--fail-on", Forms.Of("RULE", Rule).Many(),
-        "Change that gives exit code 1, or 3 if statistically inconclusive, such as \"read-p99>+20%\" or "
+        "Change that gives exit code 1, or 3 if it is not ruled out, such as \"read-p99>+20%\" or "
         + $"\"goodput<-5%\"; metrics are {string.Join(", ", MetricOptions.Deciding)}, those of "
         + $"compare.csv and --limit, and the checks {MetricOptions.ListOf(GateChecks.OfRules)}; repeatable.")
     { AddsUp = true, Default = [] };

@@ -110,10 +110,9 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// <summary>Returns the verdict with which an unusable run ends the gate, or null if the run is usable.</summary>
     private static GateVerdict? VerdictOf(Summary summary) => summary.ExitCode switch
     {
-        ExitCodes.Missed when summary.Verdict == VerdictKind.Unknown => GateVerdict.Undecided,
-        ExitCodes.Ok or ExitCodes.Missed => null,
+        _ when summary.HasUsableMetrics() => null,
         ExitCodes.Invalid => GateVerdict.Invalid,
-        ExitCodes.Undecided => GateVerdict.Undecided,
+        ExitCodes.Missed or ExitCodes.Undecided => GateVerdict.Undecided,
         _ => GateVerdict.Void,
     };
 }

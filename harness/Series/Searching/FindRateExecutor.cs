@@ -120,7 +120,7 @@ internal static class FindRateExecutor
     /// <summary>Classifies a run. Returns null if it gives no information about its rate.</summary>
     private static RateResult? ResultOf(Summary run, List<RateRun> earlier) => run.ExitCode switch
     {
-        ExitCodes.Ok when run.Limits.All(limit => limit.IsMet == true) => RateResult.Met,
+        ExitCodes.Ok => RateResult.Met,
         ExitCodes.Missed => RateResult.Missed,
         ExitCodes.Void when WasOverloaded(run, earlier) => RateResult.Overloaded,
         _ => null,

@@ -124,12 +124,13 @@ public class PairedComparisonTests
     }
 
     [Fact]
-    public void A_rule_whose_interval_reaches_beyond_it_holds_only_by_its_mean()
+    public void A_rule_whose_interval_reaches_beyond_it_is_not_decided_by_its_mean()
     {
         FailRule rule = new("m", IsRise: true, 0.2);
 
-        Assert.True(rule.HoldsOnlyByMean(One(Repeat(100, 4), [50, 200, 60, 170])));
-        Assert.False(rule.HoldsOnlyByMean(One(Repeat(100, 4), [99, 101, 100, 102])));
+        Assert.Equal(FailState.Open, rule.Judge(One(Repeat(100, 4), [50, 200, 60, 170])));
+        Assert.Equal(FailState.Kept, rule.Judge(One(Repeat(100, 4), [99, 101, 100, 102])));
+        Assert.Equal(FailState.Kept, rule.Judge(One(Repeat(100, 4), Repeat(0, 4))));
     }
 
     [Fact]

@@ -116,7 +116,7 @@ public sealed class FailoverRunTests : IDisposable
 
         Assert.True(lost >= 12 && run.Summary.Check.IsLossExact);
         Assert.Equal([0, lost, 0], run.Summary.Failovers!.Attempts.Select(each => each.LostWrites));
-        Assert.StartsWith($"FOUND  {lost:N0} acknowledged writes were lost, all in failover 2.", run.Text, StringComparison.Ordinal);
+        Assert.StartsWith($"FOUND, WRITES LOST  {lost:N0} acknowledged writes were lost, all in failover 2.", run.Text, StringComparison.Ordinal);
 
         // A split brain is the cause of the losses, so they follow it directly.
         var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };

@@ -55,7 +55,7 @@ public sealed class RecoveryRunTests
     }
 
     [Theory]
-    [InlineData("3s", null, VerdictTable.OkExitCode)]
+    [InlineData("3s", null, VerdictTable.UndecidedExitCode)]
     [InlineData("100ms", false, VerdictTable.MissedExitCode)]
     public void A_limit_is_not_failed_by_a_pause_of_the_machine(string limit, bool? isMet, int exitCode)
     {
@@ -162,15 +162,15 @@ public sealed class RecoveryRunTests
     }
 
     [Theory]
-    [InlineData("5s", null)]
-    [InlineData("15s", true)]
-    public void A_pause_of_the_load_after_timeouts_gives_only_an_upper_bound(string limit, bool? isMet)
+    [InlineData("5s", null, VerdictTable.UndecidedExitCode)]
+    [InlineData("15s", true, VerdictTable.OkExitCode)]
+    public void A_pause_of_the_load_after_timeouts_gives_only_an_upper_bound(string limit, bool? isMet, int exitCode)
     {
         var load = Load((50, 2), (500, 2), (0, 10), (50, 8)) with { TimesOut = true };
 
         using var run = new QueueRun(load, $"--limit=recovery < {limit}");
 
-        Assert.Equal((isMet, VerdictTable.OkExitCode), (Assert.Single(run.Summary.Limits).IsMet, run.Summary.ExitCode));
+        Assert.Equal((isMet, exitCode), (Assert.Single(run.Summary.Limits).IsMet, run.Summary.ExitCode));
         Assert.Contains("may have recovered much sooner", run.Text, StringComparison.Ordinal);
         Assert.Null(StageFigures.RecoveryMicros(new Findings(run.Data)));
     }

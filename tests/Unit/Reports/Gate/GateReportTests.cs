@@ -93,6 +93,19 @@ public sealed class GateReportTests : IDisposable
     }
 
     [Theory]
+    [InlineData(0, 0, 5, false)]
+    [InlineData(0, 2, 3, false)]
+    [InlineData(2, 4, 1, false)]
+    [InlineData(0, 4, 1, true)]
+    public void A_limit_is_met_only_if_the_runs_that_could_not_judge_it_may_all_have_missed_it(
+        int missed, int judged, int unjudged, bool isMet)
+    {
+        var limit = new GateThreshold("read.p99 < 20ms", missed, judged) { Unjudged = unjudged };
+
+        Assert.Equal((isMet, false), (limit.IsMet, limit.IsMissed));
+    }
+
+    [Theory]
     [InlineData("downtime", true)]
     [InlineData("lost", true)]
     [InlineData("read.p99", false)]

@@ -178,7 +178,7 @@ public sealed class ThresholdTests
                 ("ecc b", "history is linearizable", null, null),
                 ("ecc b", odd, "missed: 21.00 ms", null),
                 ("ecc b", "goodput > 5", null, null),
-                ("ecc b", "goodput > 6", null, "not evaluated: 9/s"),
+                ("ecc b", "goodput > 6", "not judged: 9/s", null),
             ],
             SummaryForms.Cases(run).Select(c => (c.Suite, c.Name, c.Failure, c.Skipped)));
     }
@@ -202,6 +202,79 @@ public sealed class ThresholdTests
 
         Assert.Equal(isMet, Assert.Single(judged.Limits).IsMet);
         Assert.Equal(exitCode, judged.ExitCode);
+    }
+
+    [Theory]
+    [InlineData("outage < 30s", null, 3)]
+    [InlineData("downtime < 30s", null, 3)]
+    [InlineData("writes.downtime < 30s", null, 3)]
+    [InlineData("downtime < 30s in degraded", null, 3)]
+    [InlineData("downtime < 100ms", false, 1)]
+    [InlineData("reads.downtime < 30s", true, 0)]
+    [InlineData("downtime < 30s in steady", true, 0)]
+    public void An_outage_that_never_ended_meets_no_limit_that_covers_it(string limit, bool? isMet, int exitCode)
+    {
+        var run = Run with
+        {
+            Causes = [],
+            Outages = [new Outage(9 * Second, 10 * Second, ReadNs: 0, WriteNs: Second) { HasEnded = false }],
+            Downtime =
+            [
+                new("measured", 0, Second, Second), new("steady", 0, 0, 0), new("degraded", 0, Second, Second),
+            ],
+        };
+
+        var judged = ThresholdCheck.Judge(run.WithCauses(), [Parse(limit)]);
+
+        Assert.Equal((isMet, exitCode), (Assert.Single(judged.Limits).IsMet, judged.ExitCode));
+        Assert.True(judged.HasUsableMetrics());
+    }
+
+    [Theory]
+    [InlineData(3, "goodput > 5", "FOUND, WRITES LOST", 1)]
+    [InlineData(3, "lost < 50%", "FOUND", 0)]
+    [InlineData(3, "lost <= 0%", "FOUND, LIMIT MISSED", 1)]
+    [InlineData(0, "goodput > 5", "FOUND", 0)]
+    public void A_test_of_failovers_fails_on_lost_writes_unless_a_limit_allows_them(
+        int failovers, string limit, string word, int exitCode)
+    {
+        var run = Run with
+        {
+            Causes = [], Reactions = null, Failovers = new FailoverMetrics(failovers, []),
+            Check = Run.Check with { AcknowledgedWrites = 100, LostWrites = 2, SuspectWrites = 0 },
+        };
+        run = run.WithCauses(new Cause(CauseKind.AllowedAnomaly, "2 writes were lost"));
+        Threshold[] limits = [Parse(limit)];
+
+        var judged = ThresholdCheck.Judge(ThresholdCheck.JudgeLosses(run, limits), limits);
+
+        Assert.Equal((word, exitCode), (Standing.Of(judged).Word, judged.ExitCode));
+    }
+
+    [Fact]
+    public void A_JUnit_case_fails_exactly_if_the_exit_code_is_not_zero() =>
+        Assert.All(Enum.GetValues<CauseKind>(), kind =>
+        {
+            var run = new FakeRun().Build();
+            var summary = run.Summary with { Causes = [], Limits = [] };
+            summary = summary.WithCauses(new Cause(kind, "a cause"));
+
+            var cases = SummaryForms.Cases(run with { Summary = summary });
+
+            Assert.Equal(summary.ExitCode != 0, cases.Any(each => each.Failure is not null));
+        });
+
+    [Theory]
+    [InlineData(CauseKind.NotShown, "FOUND, PARTLY JUDGED", 3)]
+    [InlineData(CauseKind.NoSinglePrimary, "FOUND, NO SINGLE PRIMARY", 1)]
+    [InlineData(CauseKind.AppNotRecovered, "FOUND, NOT RECOVERED", 1)]
+    public void Anomalies_that_break_no_promise_hide_no_other_failure(CauseKind kind, string word, int exitCode)
+    {
+        var run = Run with { Causes = [], Reactions = null };
+
+        run = run.WithCauses(new Cause(CauseKind.AllowedAnomaly, "a stale read"), new Cause(kind, "a cause"));
+
+        Assert.Equal((word, exitCode), (Standing.Of(run).Word, run.ExitCode));
     }
 
     private static Threshold Parse(string text)
