@@ -1,4 +1,3 @@
-using Testbed.Checker;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Results;
