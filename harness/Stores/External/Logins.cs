@@ -1,4 +1,5 @@
 using System.Security.Cryptography;
+using System.Text.Json;
 using Testbed.Client;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.Syntax;
@@ -33,7 +34,7 @@ internal static class Logins
         }
 
         var overlay = ExternalSystems.OverlayOf(ExternalSystems.LoginPrefix, store);
-        return overlay is null ? file
+        return overlay is null || (file.Path is not null && Conflicts(file, overlay)) ? file
             : Read(Path.GetFileName(file.Path) ?? store, file.Text, overlay, directory) with { Path = file.Path };
     }
 
@@ -55,10 +56,7 @@ internal static class Logins
         }
     }
 
-    /// <summary>
-    /// Returns the bundled store that a description is or extends. Returns null if the user's description changes how
-    /// the nodes start or how the client logs in, because the bundled login might then lock its own programs out.
-    /// </summary>
+    /// <summary>Returns the bundled store that a description is, or extends with the same kind of client.</summary>
     private static string? BundledStoreOf(SystemFile file)
     {
         if (file.Path is null)
@@ -66,18 +64,27 @@ internal static class Logins
             return ExternalSystems.TextOf(file.Name) == file.Text ? file.Name : null;
         }
 
-        if (ExternalSystems.Find(file.Like ?? "") is not { } parent || parent.File.Client.Kind != file.Client.Kind)
-        {
-            return null;
-        }
+        var parent = ExternalSystems.Find(file.Like ?? "");
+        return parent?.File.Client.Kind == file.Client.Kind ? parent?.Name : null;
+    }
 
-        var own = JsonPart.Parse(file.Path, file.Text);
-        var changesStart = own.Members.Any(member =>
-            JsonPart.Plain(member.Name) == "start" && member.Value.Members is not [("arguments", _)]);
+    /// <summary>
+    /// Returns true if a user's description sets up its own server or login, which the bundled login would replace.
+    /// </summary>
+    private static bool Conflicts(SystemFile file, JsonPart overlay)
+    {
+        var own = JsonPart.Parse(file.Path!, file.Text);
+        var isOwnServer = own["start"]?["program"] is not null && own["start"]?["arguments"] is not null;
+        var roles = overlay["start"]?["roles"]?.Members.Select(role => role.Name) ?? [];
+        var hasOtherRoles = own["start"]?["roles"] is not null && roles.Except(file.Start.Roles.Keys).Any();
         var hasOwnLogin = LoginSettings.Any(name => own["client"]?["settings"]?[name] is not null)
             || file.Text.Contains(Placeholders.Secret, StringComparison.Ordinal);
-        return changesStart || hasOwnLogin ? null : parent.Name;
+        return isOwnServer || hasOtherRoles || hasOwnLogin || SharesKey(own, overlay);
     }
+
+    private static bool SharesKey(JsonPart own, JsonPart overlay) =>
+        own.Kind != JsonValueKind.Object || overlay.Kind != JsonValueKind.Object
+        || own.Members.Any(member => overlay[member.Name] is { } other && SharesKey(member.Value, other));
 
     private static bool IsGenerated(string placeholder) => placeholder is Password or Certificate or Key;
 

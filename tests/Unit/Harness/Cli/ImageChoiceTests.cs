@@ -58,11 +58,15 @@ public sealed class ImageChoiceTests : IDisposable
     [InlineData(""" "name": "postgres" """, true)]
     [InlineData(""" "levels": { "os": [] }, "client": { "settings": { "pool_size": 3 } } """, true)]
     [InlineData(""" "start": { "arguments": ["-D", "{data}/pg"] } """, true)]
-    [InlineData(""" "start": { "setup": null } """, false)]
+    [InlineData(""" "start": { "setup": null } """, true)]
+    [InlineData(""" "start": { "environment": { "TZ": "UTC" }, "timeout": 60 } """, true)]
+    [InlineData(""" "start": { "roles": { "standby": { "needed": 0 } } } """, true)]
+    [InlineData(""" "start": { "roles": { "primary": { "prepare": [["initdb", "-D", "{data}/pg"]] } } } """, false)]
+    [InlineData(""" "start": { "program": "mine", "arguments": ["{port}"] } """, false)]
     [InlineData(""" "client": "resp" """, false)]
     [InlineData(""" "client": { "settings": { "user": "ann" } } """, false)]
     [InlineData(""" "client": { "settings": { "password": "hers" } } """, false)]
-    public async Task A_description_inherits_the_password_unless_it_has_its_own_start_or_login(
+    public async Task A_description_inherits_the_password_unless_it_has_its_own_server_or_login(
         string keys, bool inherits)
     {
         var path = Path.Combine(_cli.DirectoryPath, "mine.json");
