@@ -40,6 +40,9 @@ internal sealed record ClusterOptions
     /// <summary>The directory for the nodes' text logs, with one file per node.</summary>
     public required string LogDirectory { get; init; }
 
+    /// <summary>Returns the directory for the logs of the user's commands. If null, they are with the others.</summary>
+    public Func<string>? MakePrivateDirectory { get; init; }
+
     /// <summary>The directory for the nodes' data. A temporary directory is deleted along with the cluster.</summary>
     public required string DataDirectory { get; init; }
 

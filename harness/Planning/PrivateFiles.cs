@@ -7,12 +7,14 @@ using Testbed.Results;
 namespace Testbed.Harness.Planning;
 
 /// <summary>
-/// Keeps the texts of a run that may hold secrets: the values of environment variables, and the trigger with its
+/// Keeps the texts of a run that may hold secrets: the values of environment variables, and users' commands with their
 /// output. They are outside the run's directory, which people share, and only the user can read them. A run does not
 /// depend on these files, so a failure to write them is ignored.
 /// </summary>
 internal sealed class PrivateFiles(string runId)
 {
+    private static readonly Lazy<string> Temporary = new(() => Directory.CreateTempSubdirectory("testbed-").FullName);
+
     public string DirectoryPath { get; } = Path.Combine(UserDirectories.State, "private", Path.GetFileName(runId));
 
     public string TriggerLog => Path.Combine(DirectoryPath, "trigger.log");
@@ -52,6 +54,18 @@ internal sealed class PrivateFiles(string runId)
             // The disk was full when the file was written.
             return null;
         }
+    }
+
+    /// <summary>Creates and returns the directory, or a temporary one if the user has no writable home.</summary>
+    public string MakeDirectory()
+    {
+        var disk = new DiskGuard();
+        if (Path.IsPathRooted(DirectoryPath))
+        {
+            disk.Try(() => UserDirectories.MakePrivate(DirectoryPath));
+        }
+
+        return Path.IsPathRooted(DirectoryPath) && disk.Problem is null ? DirectoryPath : Temporary.Value;
     }
 
     public void Log(string text) => Append(TriggerLog, text);

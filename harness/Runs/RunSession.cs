@@ -239,6 +239,7 @@ internal sealed class RunSession(
         {
             Certificates = certificates,
             LogDirectory = directory.LogDirectory,
+            MakePrivateDirectory = new PrivateFiles(directory.RunId).MakeDirectory,
             DataDirectory = directory.In("data"),
             Owner = directory.RunId,
             Tell = view.Detail,

@@ -19,7 +19,7 @@ namespace Testbed.Harness.Attached.Faults;
 internal sealed record CommandSeen(string Command, TimeSpan Took, bool IsInForce, bool ByReadiness) : FaultEvidence
 {
     protected override FormattableString Words =>
-        $"{Seen} {Took.TotalMilliseconds:F0} ms after {(Command.Length == 0 ? "the fault's end" : Command)}";
+        $"{Seen} {Took.TotalMilliseconds:F0} ms after {Command}";
 
     private string Seen => ByReadiness ? IsInForce ? "no longer ready" : "ready"
         : IsInForce ? "the probe detected the fault" : "the probe no longer detected the fault";
@@ -38,6 +38,10 @@ internal sealed record SwitchoverSeen(string Command, TimeSpan Took, string Prim
 /// </summary>
 internal sealed class CommandFaults : IAsyncDisposable
 {
+    // A command may hold a secret, so evidence and errors name it only by its role.
+    private const string Inject = "the fault's command";
+    private const string Undo = "the undo command";
+
     private static readonly TimeSpan Poll = TimeSpan.FromMilliseconds(50);
     private static readonly TimeSpan ProbeTimeout = TimeSpan.FromSeconds(1);
     private static readonly TimeSpan ProgramTimeout = TimeSpan.FromSeconds(5);
@@ -114,21 +118,22 @@ internal sealed class CommandFaults : IAsyncDisposable
 
         // Register the undo first, because even a failed command may have had an effect.
         var stored = StoredUndo(fault, node);
-        _undo.Add(CommandUndo.Add(UndoDirectory, stored, () => RunAsync(section.Undo, node), _options.Warn), fault.Id);
+        var entry = CommandUndo.Add(UndoDirectory, stored, () => RunAsync(Undo, section.Undo, node), _options.Warn);
+        _undo.Add(entry, fault.Id);
         try
         {
             // Probe while the command runs, because a restart command may only return once the node is back.
-            var running = RunAsync(section.Inject, node);
+            var running = RunAsync(Inject, section.Inject, node);
             var took = await SeenAsync(section, node, isInForce: true, running, EffectTimeout, cancel, HasMovedAsync);
             await running;
             if (successor is not null)
             {
-                return new SwitchoverSeen(Text(section.Inject, node), took!.Value, primaries!.FormerNames, successor);
+                return new SwitchoverSeen(Inject, took!.Value, primaries!.FormerNames, successor);
             }
 
             var unmoved = knowsPrimary ? ", and no other server took the writes" : "";
-            return took is { } time ? new CommandSeen(Text(section.Inject, node), time, true, section.Evidence is null)
-                : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Text(section.Inject, node)}, ")
+            return took is { } time ? new CommandSeen(Inject, time, true, section.Evidence is null)
+                : throw new NodeControlException(Invariant($"{EffectTimeout.TotalSeconds} s after {Inject}, ")
                     + (section.Evidence is null ? $"{name} was still ready{unmoved}; if that is expected, add an 'evidence' probe to the fault"
                         : $"the evidence probe still failed on {name}"));
         }
@@ -163,7 +168,7 @@ internal sealed class CommandFaults : IAsyncDisposable
             var took = await seen ?? throw new NodeControlException(
                 Invariant($"{name} did not recover within {_system.Launcher.StartTimeout.TotalSeconds} s"));
             _flaws.TryRemove(fault.Id, out _);
-            return new CommandSeen(Text(section.Undo, node), took, false, section.Evidence is null);
+            return new CommandSeen(section.Undo.Count == 0 ? "the fault's end" : Undo, took, false, section.Evidence is null);
         }
         catch (NodeControlException e)
         {
@@ -250,12 +255,16 @@ internal sealed class CommandFaults : IAsyncDisposable
     private async Task<bool> SucceedsAsync(Probe probe, int node, CancellationToken cancel) =>
         (await probe.AskAsync(_transport, _nodes[node], cancel)).IsYes;
 
-    private Task RunAsync(IReadOnlyList<string> words, int node)
+    private Task RunAsync(string name, IReadOnlyList<string> words, int node)
     {
-        var log = Path.GetFullPath(Path.Combine(_options.LogDirectory, $"{LinkPlan.NodeName(node)}-faults.log"));
+        var directory = _options.MakePrivateDirectory?.Invoke() ?? _options.LogDirectory;
+        var log = Path.GetFullPath(Path.Combine(directory, $"{LinkPlan.NodeName(node)}-faults.log"));
         var timeout = _system.Launcher.StartTimeout;
-        return new DescribedCommand(_nodes[node].Command(words), Text(words, node), _file.Here, timeout)
-            .RunAsync(log, _system.Redact, _options.Time);
+        var command = new DescribedCommand(_nodes[node].Command(words), Text(words, node), _file.Here, timeout)
+        {
+            Name = name, Tell = line => _options.Progress($"{name} failed; {log} ends with: {line}"),
+        };
+        return command.RunAsync(log, _system.Redact, _options.Time);
     }
 
     private string Text(IReadOnlyList<string> words, int node) =>

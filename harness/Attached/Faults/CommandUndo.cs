@@ -162,11 +162,20 @@ internal sealed partial class CommandUndo(string path, string name, string condi
         Dictionary<string, string> secrets = [];
         string[] words = [.. stored.Command.Select(word => Variable().Replace(word, ValueOf))];
         var text = string.Join(' ', stored.Command.Select(ShellWord.Quote));
-        var command = new DescribedCommand(words, text, stored.Directory, TimeSpan.FromSeconds(stored.TimeoutSeconds));
+        var printed = "";
+        var command = new DescribedCommand(words, text, stored.Directory, TimeSpan.FromSeconds(stored.TimeoutSeconds))
+        {
+            Name = text, Tell = line => printed = "; its output ends with: " + line,
+        };
         var log = Path.ChangeExtension(path, "log");
         try
         {
             await command.RunAsync(log, new Redactor(secrets.Where(each => each.Key.Length > 0)).Redact, time);
+        }
+        catch (NodeControlException e)
+        {
+            // This error is only printed, so it may quote the command.
+            throw new NodeControlException(e.Message + printed);
         }
         finally
         {

@@ -10,10 +10,16 @@ namespace Testbed.Harness.Attached.Faults;
 
 /// <summary>A command from a store description that injects or undoes a fault.</summary>
 /// <param name="Words">The program and its arguments, which may hold secrets. If empty, nothing is run.</param>
-/// <param name="Text">The command as it is shown, without secrets.</param>
+/// <param name="Text">The command as its log shows it.</param>
 internal sealed record DescribedCommand(
     IReadOnlyList<string> Words, string Text, string WorkingDirectory, TimeSpan Timeout)
 {
+    /// <summary>The command's name in errors. Results keep those, so they quote neither it nor its output.</summary>
+    public string Name { get; init; } = "the command";
+
+    /// <summary>Gets the last line that a failed command printed, for the terminal only.</summary>
+    public Action<string> Tell { get; init; } = _ => { };
+
     /// <summary>Runs the command to its end, even after Ctrl-C. Throws <see cref="NodeControlException"/>.</summary>
     public async Task RunAsync(string log, Func<string, string> redact, TimeProvider time)
     {
@@ -35,13 +41,13 @@ internal sealed record DescribedCommand(
             new DiskGuard().Try(() => File.AppendAllText(log, redact(result.Output)));
             if (FailureOf(result) is { } failure)
             {
-                throw new NodeControlException(
-                    redact($"{Text} {failure}; {Path.GetFileName(log)} ends with: {LogTail.LastLine(log)}"));
+                Tell(redact(LogTail.LastLine(log)));
+                throw new NodeControlException($"{Name} {failure}");
             }
         }
         catch (UsageException e)
         {
-            throw new NodeControlException($"{Text} could not be started: {e.Message}");
+            throw new NodeControlException($"{Name} could not be started: {e.Message}");
         }
     }
 

@@ -152,6 +152,21 @@ public sealed class CommandFaultTests : IDisposable
     }
 
     [Fact]
+    public async Task Evidence_and_errors_quote_neither_a_command_nor_its_output()
+    {
+        await using var faults = FaultsOf("""
+            "kill": { "inject": ["sh", "-c", "touch \"$1\"", "X-Tenant: k7Qp", "{name}"],
+                      "undo": ["sh", "-c", "rm -f \"$1\"; echo $0; exit 3", "X-Tenant: k7Qp", "{name}"] }
+            """);
+
+        var evidence = await faults.InjectAsync(Fault("kill"), 0, Cancel);
+        var failure = await Assert.ThrowsAsync<NodeControlException>(() => faults.HealAsync(Fault("kill"), 0, Cancel));
+
+        Assert.DoesNotContain("k7Qp", $"{evidence} {failure.Message} {faults.Flaws[^1]}", StringComparison.Ordinal);
+        Assert.Contains("k7Qp", File.ReadAllText(Path.Combine(_here, "logs", "n0-faults.log")), StringComparison.Ordinal);
+    }
+
+    [Fact]
     public async Task A_node_that_was_not_ready_anyway_shows_no_fault()
     {
         await File.WriteAllTextAsync(Mark, "", Cancel);
@@ -172,7 +187,7 @@ public sealed class CommandFaultTests : IDisposable
                 ["fault 1 (kill) ended early", "fault 1 (kill) was not undone"], faults.Flaws.Select(f => f.Split(':')[0]));
         }
 
-        Wording.Hold(Assert.Single(_warnings).Split(" ends with")[0]);
+        Wording.Hold(Assert.Single(_warnings).Split("; to try")[0]);
     }
 
     [Fact]
