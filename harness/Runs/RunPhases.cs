@@ -658,7 +658,7 @@ internal sealed class RunPhases(
         }
 
         view.Detail("deleting the run's keys");
-        Found = Found with { Deletion = await cleanUp.DeleteAsync(run.Data.CleansUp) };
+        Found = Found with { Deletion = await cleanUp.DeleteAsync() };
     }
 
     private void Note(string text) => Found = Found with { Notes = [.. Found.Notes, text] };

@@ -1,5 +1,4 @@
 using Testbed.Judging;
-using Testbed.Results;
 
 namespace Testbed.Reports;
 

@@ -131,7 +131,7 @@ public enum CauseKind
     /// <summary>One of the user's containers or Pods was still down when the run ended.</summary>
     NodeLeftDown,
 
-    /// <summary>A threshold, or the application of <c>--app</c>, could not be judged.</summary>
+    /// <summary>A threshold, a failover or the application of <c>--app</c> could not be judged.</summary>
     NotShown,
 
     /// <summary>A user's store had several primaries, or none, when the run ended.</summary>

@@ -33,10 +33,9 @@ public static class VerdictTable
         new(VerdictKind.Found, OkExitCode,
             CauseKind.AllowedAnomaly, CauseKind.AppNotRecovered, CauseKind.AppLostWrites),
         new(VerdictKind.Valid, OkExitCode, CauseKind.ThresholdMissed, CauseKind.NoSinglePrimary, CauseKind.WritesLost),
-        new(VerdictKind.Valid, UndecidedExitCode, CauseKind.NodeLeftDown, CauseKind.NotShown),
+        new(VerdictKind.Valid, UndecidedExitCode, CauseKind.NodeLeftDown, CauseKind.NotShown, CauseKind.EndedEarly),
         new(VerdictKind.Valid, OkExitCode,
-            CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged,
-            CauseKind.EndedEarly),
+            CauseKind.AllowedStop, CauseKind.AllowedDataLoss, CauseKind.AllowedOutage, CauseKind.PartlyJudged),
     ];
 
     /// <summary>The causes that fail a run in which the store kept its promises, whatever their row.</summary>

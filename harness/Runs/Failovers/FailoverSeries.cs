@@ -95,7 +95,11 @@ internal sealed class FailoverSeries(
         if (completed.Count == faults.Failovers || IsAppGivenUp)
         {
             string?[] reasons = [completed.Select(WhyNoFailover).FirstOrDefault(why => why is not null), witness.Doubt];
-            var gaps = reasons.OfType<string>().Select(reason => new Cause(CauseKind.PartlyJudged, reason));
+
+            // With a single server, the test is one of restarts.
+            var isSingle = store.Nodes == 1 && witness.Doubt is null && completed.All(each => each.Unasked is null);
+            var kind = isSingle ? CauseKind.PartlyJudged : CauseKind.NotShown;
+            var gaps = reasons.OfType<string>().Select(reason => new Cause(kind, reason));
             return _failure is null ? gaps
                 : gaps.Append(new Cause(CauseKind.PartlyJudged, _failure) { Fault = _unhealed });
         }

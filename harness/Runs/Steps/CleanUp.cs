@@ -51,10 +51,9 @@ internal sealed class CleanUp(LoadSource load, RunClock clock, long timeoutNanos
     /// Deletes each key that the run tried to write, by exact name, so that no other key is affected. The deletes are
     /// neither measured nor recorded in the history. Returns a message that describes the outcome.
     /// </summary>
-    /// <param name="isAsked">False if the records go because the store is full.</param>
-    public async Task<string> DeleteAsync(bool isAsked)
+    public async Task<string> DeleteAsync()
     {
-        var done = $"{(isAsked ? "--clean-up" : "the harness")} deleted the run's data, {Count} with {Prefix}";
+        var done = $"the harness deleted the run's data, {Count} with {Prefix}";
         if (load.Client.AcceptsBatches && await TryBatchesAsync())
         {
             return done;

@@ -61,6 +61,7 @@ public sealed partial class WholeRunTests
         Assert.Equal((verdict, true), (summary.Verdict, summary.Complete));
         Assert.InRange(summary.MeasuredNs, 3 * Second, 4 * Second);
         Assert.Contains(summary.Causes, cause => cause.Kind == CauseKind.EndedEarly);
+        Assert.NotEqual(ExitCodes.Ok, summary.ExitCode);
         Assert.NotEqual(Look.Good, Standing.Of(summary).Look);
     }
 
