@@ -86,6 +86,9 @@ public sealed class OperationStream : IOperationStream
         var field = !_spec.WriteAllFields && type is OperationType.Update or OperationType.ReadModifyWrite
             ? (int)_lengths.Below(_spec.FieldCount)
             : -1;
+
+        // Nothing is left of a record whose only field is replaced, so an update need not read it.
+        field = _spec.FieldCount == 1 ? -1 : field;
         return new WorkloadOperation(_sequence++, type, key, scanLength, valueBytes, field);
     }
 

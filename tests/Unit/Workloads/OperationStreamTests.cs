@@ -224,6 +224,17 @@ public sealed class OperationStreamTests
         Assert.Equal(11, fields.Count);
     }
 
+    [Theory]
+    [InlineData("a", OperationType.Update)]
+    [InlineData("f", OperationType.ReadModifyWrite)]
+    public void A_record_with_one_field_is_always_written_whole(string workload, OperationType type)
+    {
+        var stream = new OperationStream(Spec(workload, "writeallfields=false", "fieldcount=1"), 1);
+        var writes = Enumerable.Range(0, 100).Select(_ => stream.Next()).Where(each => each.Type == type).ToList();
+        Assert.NotEmpty(writes);
+        Assert.DoesNotContain(writes, write => write.IsPartial);
+    }
+
     [Fact]
     public void A_dump_reads_like_this() =>
         Assert.Equal(PinnedDump, Dump(Spec("e"), 1, 3));
