@@ -21,6 +21,9 @@ internal sealed record CliContext
     public required TextWriter Out { get; init; }
     public required TextWriter Error { get; init; }
 
+    /// <summary>Returns true once nobody reads <see cref="Out"/> any more.</summary>
+    public Func<bool> IsOutClosed { get; init; } = () => false;
+
     public Func<Stream> In { get; init; } = Console.OpenStandardInput;
 
     /// <summary>Reads a line that the user types. Null if there is no terminal at which to ask.</summary>
@@ -152,6 +155,7 @@ internal sealed record CliContext
             Width = Screen.Width(Variable("COLUMNS")),
             Out = Console.Out,
             Error = Console.Error,
+            IsOutClosed = FileEvents.IsOutputClosed,
             Argv = argv,
             ReadAnswer = Console.IsInputRedirected || Console.IsErrorRedirected ? null : Console.ReadLine,
             Interactive = !Console.IsErrorRedirected && (Variable("NO_COLOR") ?? Variable("CI")) is null

@@ -9,6 +9,7 @@ namespace Testbed.Harness.Cli.Commands;
 internal static class WorkloadCommand
 {
     private const long DefaultCount = 20;
+    private const int LinesPerWrite = 256;
 
     public static CliCommand Create(CliContext context)
     {
@@ -28,11 +29,11 @@ internal static class WorkloadCommand
             }
 
             var stream = KnownWorkloads.Of(spec).CreateStream(parse.GetValue(seed) ?? 1);
-            foreach (var line in WorkloadDump.Lines(
-                stream, spec.CreateKeyFormat(), parse.GetValue(count) ?? DefaultCount))
+            var lines = WorkloadDump.Lines(stream, spec.CreateKeyFormat(), parse.GetValue(count) ?? DefaultCount);
+            foreach (var chunk in lines.Chunk(LinesPerWrite).TakeWhile(_ => !context.IsOutClosed()))
             {
                 cancel.ThrowIfCancellationRequested();
-                context.Out.WriteLine(line);
+                context.Out.WriteLine(string.Join(context.Out.NewLine, chunk));
             }
 
             return ExitCodes.Ok;

@@ -79,12 +79,11 @@ internal sealed class SyncListener : IDisposable
     public bool TryTake(int timeoutMillis, out WaitingCall? call)
     {
         call = null;
-        var poll = new PollRequest((int)_handle.DangerousGetHandle(), Readable);
-        _ = Poll(ref poll, 1, timeoutMillis);
+        var events = FileEvents.Wait((int)_handle.DangerousGetHandle(), Readable, timeoutMillis);
 
         // The receive fails if the caller was killed after the poll.
         var notification = default(Notification);
-        if ((poll.ReturnedEvents & Readable) != 0 && Ioctl(_handle, Receive, ref notification) == 0)
+        if ((events & Readable) != 0 && Ioctl(_handle, Receive, ref notification) == 0)
         {
             call = new WaitingCall(notification);
             _firstId ??= call.Id;
@@ -93,7 +92,7 @@ internal sealed class SyncListener : IDisposable
         }
 
         // Ignore POLLERR, which only means that a signal interrupted the kernel's wait for a lock.
-        return (poll.ReturnedEvents & HungUp) == 0;
+        return (events & HungUp) == 0;
     }
 
     /// <summary>Returns true if the call is still blocked, and false if the caller was killed.</summary>
@@ -135,7 +134,4 @@ internal sealed class SyncListener : IDisposable
 
     [DllImport("libc", EntryPoint = "ioctl")]
     private static extern int Ioctl(SafeFileHandle file, nuint request, nint flags);
-
-    [DllImport("libc", EntryPoint = "poll")]
-    private static extern int Poll(ref PollRequest request, nuint count, int timeoutMillis);
 }
