@@ -116,9 +116,17 @@ internal static class CliHost
         }
     }
 
-    /// <summary>Returns false for help, the version, a dry run and a command line that cannot be parsed.</summary>
+    /// <summary>
+    /// Returns false for help, the version, a dry run, a command line that cannot be parsed, and a command that reads
+    /// results or handles one key.
+    /// </summary>
     public static bool MayMeasure(IReadOnlyList<string> argv)
     {
+        if (argv is [var first, ..] && CommandTree.MeasuringNothing.Contains(first))
+        {
+            return false;
+        }
+
         // A response file may be a pipe, which can be read only once.
         if (argv.Any(word => word.StartsWith('@')))
         {

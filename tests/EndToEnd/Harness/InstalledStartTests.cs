@@ -8,8 +8,9 @@ public sealed class InstalledStartTests
     [InlineData("--help", 0, "Usage: harness", false)]
     [InlineData("run --durration 5s", 64, "did you mean --duration?", false)]
     [InlineData("run --dry-run", 0, "directory", false)]
-    [InlineData("systems", 0, "postgres", true)]
-    public async Task Only_help_usage_errors_and_dry_runs_use_precompiled_code(
+    [InlineData("systems", 0, "postgres", false)]
+    [InlineData("workload dump", 0, "20 operations", true)]
+    public async Task Short_commands_use_precompiled_code_and_others_do_not(
         string line, int expectedCode, string phrase, bool isCompiledByJit)
     {
         Assert.SkipUnless(

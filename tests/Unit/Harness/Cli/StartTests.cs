@@ -23,9 +23,14 @@ public sealed class StartTests
     [InlineData("run --label=--dry-run", true)]
     [InlineData("run -P one -P two", true)]
     [InlineData("run @options", true)]
-    [InlineData("set -- key --help", true)]
+    [InlineData("list", false)]
+    [InlineData("check latest", false)]
+    [InlineData("trend add", false)]
+    [InlineData("set -- key --help", false)]
+    [InlineData("rerun -- --help", true)]
+    [InlineData("run --label list", true)]
     [InlineData("generator --listen 127.0.0.1:0", true)]
-    public void Only_help_usage_errors_and_dry_runs_are_left_to_precompiled_code(string line, bool expected) =>
+    public void Only_commands_that_measure_nothing_are_left_to_precompiled_code(string line, bool expected) =>
         Assert.Equal(expected, CliHost.MayMeasure(line.Split(' ', StringSplitOptions.RemoveEmptyEntries)));
 
     [Theory]
