@@ -40,6 +40,9 @@ internal sealed class StoreCall(KvOperation operation, Deadline deadline)
     /// <inheritdoc cref="KvOperation.IsWorkload"/>
     public bool IsWorkload { get; } = operation.IsWorkload;
 
+    /// <inheritdoc cref="KvOperation.IsAlone"/>
+    public bool IsAlone { get; } = operation.IsAlone;
+
     /// <summary>
     /// True if the write may have reached the server. Set just before the write is passed to the client library.
     /// </summary>
@@ -65,6 +68,7 @@ internal abstract class RoutingClient : ExternalClient
     private static readonly StoreFault Late = new("no answer before the deadline");
 
     private readonly CancellationTokenSource _stop = new();
+    private readonly DriverCalls _calls;
     private readonly SilenceWatch _silence;
     private readonly ExternalClientOptions _options;
 
@@ -82,6 +86,7 @@ internal abstract class RoutingClient : ExternalClient
     {
         _options = options.Nodes.Count > 0 ? options
             : throw new ExternalClientException("the client needs the address of at least one node");
+        _calls = new DriverCalls(AnswerInTimeAsync, (operation, answer) => End(operation, answer));
         _silence = new SilenceWatch(Time, options.RoundTrip);
         _lastFaults = new StoreFault?[options.Nodes.Count];
     }
@@ -165,13 +170,7 @@ internal abstract class RoutingClient : ExternalClient
     /// <summary>Waits for the current search, and returns the node that serves.</summary>
     protected Task<int> FindServerAsync(CancellationToken cancel) => Volatile.Read(ref _server).Task.WaitAsync(cancel);
 
-    // Use the thread pool, because client libraries are too slow to call on the load generator's scheduling thread.
-    protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
-    {
-        using var deadline = new Deadline(operation.TimeoutMicros, Time, _stop.Token);
-        var answer = await AnswerAsync(new StoreCall(operation, deadline));
-        End(operation, deadline.Report(answer));
-    });
+    protected override void Begin(KvOperation operation) => _calls.Begin(operation);
 
     protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 
@@ -230,6 +229,12 @@ internal abstract class RoutingClient : ExternalClient
 
         var primary = server.Result;
         return attempt % nodes == 0 ? primary : (primary + 1 + (int)(turn % (nodes - 1))) % nodes;
+    }
+
+    private async Task<ClientAnswer> AnswerInTimeAsync(KvOperation operation)
+    {
+        using var deadline = new Deadline(operation.TimeoutMicros, Time, _stop.Token);
+        return deadline.Report(await AnswerAsync(new StoreCall(operation, deadline)));
     }
 
     private async Task<ClientAnswer> AnswerAsync(StoreCall call)

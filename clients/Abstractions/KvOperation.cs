@@ -75,6 +75,12 @@ public abstract class KvOperation
     /// </summary>
     public bool IsWorkload { get; set; }
 
+    /// <summary>
+    /// True if the load has nothing else in flight or waiting, so that a slow call on the submitting thread or on the
+    /// socket's delays no other request.
+    /// </summary>
+    public bool IsAlone { get; set; }
+
     /// <summary>Set by a client that cannot tell whether a replica read was served locally or forwarded.</summary>
     public bool MayBeForwarded { get; set; }
 

@@ -26,6 +26,7 @@ internal sealed class HttpStoreClient : ExternalClient
     private readonly HttpRules _rules;
     private readonly HttpPools _pools;
     private readonly HttpTransport _transport;
+    private readonly DriverCalls _calls;
     private readonly CancellationTokenSource _stop = new();
     private readonly SilenceWatch _silence;
     private readonly Lazy<Task> _tlsWatch;
@@ -49,6 +50,7 @@ internal sealed class HttpStoreClient : ExternalClient
         var size = limit ?? Math.Max(DefaultPoolSize, options.MaxConnections ?? 0);
         _pools = new HttpPools(size, limit is null ? SpareConnections : 0, Time, options.RoundTrip);
         _transport = new HttpTransport(security, _pools, HttpBody.LimitFor(options.MaxValueBytes));
+        _calls = new DriverCalls(AnswerAsync, (operation, answer) => End(operation, answer));
         _tlsWatch = new(() => WatchTlsAsync(security, options.OwnNodes, _stop.Token));
     }
 
@@ -71,9 +73,7 @@ internal sealed class HttpStoreClient : ExternalClient
             .WaitAsync(cancel);
     }
 
-    // Use the thread pool, because HttpClient is too slow to call on the load generator's scheduling thread.
-    protected override void Begin(KvOperation operation) => _ = Task.Run(async () =>
-        End(operation, await AnswerAsync(operation)));
+    protected override void Begin(KvOperation operation) => _calls.Begin(operation);
 
     protected override async ValueTask CloseAsync() => await _stop.CancelAsync();
 

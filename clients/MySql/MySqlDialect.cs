@@ -54,6 +54,8 @@ internal sealed partial class MySqlDialect(bool checksRole = true) : SqlDialect
 
     public override string WhereWritable => checksRole ? $"WHERE {Writable} AND" : base.WhereWritable;
 
+    public override string[] FieldsToSocket => ["m_session", "m_socket"];
+
     public override SqlDialect Plain => new MySqlDialect(checksRole: false);
 
     public override string CommitWrites => checksRole ? $"SELECT {Writable}; COMMIT" : base.CommitWrites;

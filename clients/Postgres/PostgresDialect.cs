@@ -97,6 +97,8 @@ internal sealed class PostgresDialect : SqlDialect
         return process.Rows is [[long id]] && id == ((NpgsqlConnection)session.Connection).ProcessID;
     }
 
+    public override string[] FieldsToSocket => ["<Connector>k__BackingField", "_socket"];
+
     public override DbDataSource CreateSource(string node, ExternalClientOptions options, ClientSecurity security) =>
         PostgresLogin.CreateSource(node, options, security);
 

@@ -92,6 +92,9 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         var fault = Standby;
         var primary = _logins[node].Primary;
         var begunAt = primary.Now;
+
+        // With others in flight, the socket event thread would make them wait while it runs the driver.
+        session.CompleteInline(call.IsAlone);
         try
         {
             // A plain query does not show the role of the server that answers it.

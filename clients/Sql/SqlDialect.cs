@@ -41,6 +41,9 @@ internal abstract class SqlDialect
     /// </summary>
     public virtual string WhereWritable => "WHERE";
 
+    /// <summary>The driver's private fields that lead from an open connection to its socket.</summary>
+    public abstract string[] FieldsToSocket { get; }
+
     /// <summary>The dialect with an application's writes, which leave it to a read-only node to refuse them.</summary>
     public virtual SqlDialect Plain => this;
 

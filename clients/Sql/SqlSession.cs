@@ -1,6 +1,8 @@
 using System.Data.Common;
 using System.Globalization;
+using System.Net.Sockets;
 using Testbed.Clients.Connections;
+using Testbed.Transport;
 
 namespace Testbed.Clients.Sql;
 
@@ -18,6 +20,7 @@ internal readonly record struct SqlResult(int Changed, List<object[]> Rows)
 internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, PrimaryWatch primary) : PooledConnection
 {
     private readonly Dictionary<string, DbCommand> _commands = [];
+    private readonly Socket? _socket = PrivateFields.Read(connection, dialect.FieldsToSocket) as Socket;
     private Task _statement = Task.CompletedTask;
 
     // The start of the latest statement that reached a primary. Null if none has.
@@ -39,6 +42,15 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, Pr
 
     /// <summary>True from the start of a transaction until its commit has succeeded.</summary>
     public bool IsInTransaction { get; set; }
+
+    /// <summary>Sets whether statements continue on the socket event thread. Settling the session ends that.</summary>
+    public void CompleteInline(bool isInline)
+    {
+        if (_socket is not null)
+        {
+            EventThread.Serves(_socket, isInline);
+        }
+    }
 
     public Task<SqlResult> RunAsync(string sql, object[] values, CancellationToken cancel) =>
         AwaitAsync(ExecuteAsync(sql, values), cancel);
@@ -83,6 +95,7 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, Pr
 
     public override async Task<bool> SettleAsync()
     {
+        CompleteInline(false);
         await _statement.ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
         if (IsInTransaction || !_statement.IsCompletedSuccessfully)
         {
@@ -132,7 +145,7 @@ internal sealed class SqlSession(SqlDialect dialect, DbConnection connection, Pr
             command.Parameters[i].Value = values[i];
         }
 
-        using var reader = await command.ExecuteReaderAsync();
+        await using var reader = await command.ExecuteReaderAsync();
         List<object[]> rows = [];
 
         // Read to the end, because PostgreSQL commits after it sends the statement's result. Simply disposing the

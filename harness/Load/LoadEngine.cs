@@ -230,6 +230,7 @@ internal sealed class LoadEngine
         slot.EndedInQueue = false;
         slot.WasShed = false;
         slot.BeginsAttempt = beginsAttempt;
+        slot.IsAlone = slot.IsWorkload && _phase is { Taken: 1 };
 
         // A client that does not count is taken to send each request once.
         slot.Sends = 1;

@@ -23,7 +23,8 @@ internal abstract class LoadPhase(LoadEngine engine, int concurrency, long pause
 
     protected long PauseMicros { get; } = pauseMicros;
 
-    protected int Taken { get; private set; }
+    /// <summary>The number of operations that have begun and not ended.</summary>
+    public int Taken { get; private set; }
 
     protected bool AnyResting => _resting.Count > 0;
 

@@ -13,13 +13,13 @@ namespace Testbed.Transport;
 internal static class EventThread
 {
     /// <summary>
-    /// Enables inline completions. The socket's readers and writers must then never block on another socket.
+    /// Enables or disables inline completions. The socket's readers and writers must never block while they are on.
     /// </summary>
-    public static void Serves(Socket socket)
+    public static void Serves(Socket socket, bool isInline = true)
     {
         try
         {
-            PreferInlineCompletions(socket, true);
+            PreferInlineCompletions(socket, isInline);
         }
         catch (MissingMethodException)
         {

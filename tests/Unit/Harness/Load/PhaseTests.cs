@@ -28,6 +28,19 @@ public sealed class PhaseTests
         Assert.Equal(100, bench.Engine.Written.Count);
     }
 
+    [Theory]
+    [InlineData(1, true)]
+    [InlineData(2, false)]
+    public void An_operation_is_alone_only_if_no_other_client_could_wait_for_it(int clients, bool expected)
+    {
+        var bench = new Bench("c", Options with { Clients = clients });
+        bench.LoadAll();
+        bench.Client.Manual = true;
+        bench.Begin(bench.Generator.CreateClosedPhase(1_000_000));
+        bench.Client.EndOne();
+        Assert.Equal(Enumerable.Repeat(expected, clients), bench.Client.Pending.Select(each => each.IsAlone));
+    }
+
     [Fact]
     public void The_load_phase_never_has_more_outstanding_than_allowed()
     {

@@ -1,0 +1,81 @@
+using Testbed.Client;
+using Testbed.Clients;
+using Testbed.Operations;
+
+namespace Testbed.Tests.Unit.Clients;
+
+public sealed class DriverCallsTests
+{
+    private static readonly ClientAnswer Done = new(Outcome.Ok);
+
+    [Fact]
+    public void A_lone_operation_calls_the_driver_on_the_submitting_thread()
+    {
+        var ended = 0;
+        var calls = new DriverCalls(_ => Task.FromResult(Done), (_, _) => ended++);
+        calls.Begin(new WorkloadRead { IsAlone = true });
+        Assert.Equal(1, ended);
+    }
+
+    [Fact]
+    public async Task A_driver_that_is_slow_to_call_does_not_hold_up_the_submitter_of_many()
+    {
+        var cancel = TestContext.Current.CancellationToken;
+        using var submitted = new ManualResetEventSlim();
+        var wasInTime = new TaskCompletionSource<bool>();
+        var calls = new DriverCalls(
+            _ =>
+            {
+                wasInTime.SetResult(submitted.Wait(TimeSpan.FromSeconds(30), cancel));
+                return Task.FromResult(Done);
+            },
+            (_, _) => { });
+
+        calls.Begin(new WorkloadRead());
+        submitted.Set();
+
+        Assert.True(await wasInTime.Task);
+    }
+
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task Each_operation_that_a_completion_submits_ends_exactly_once(bool answersAtOnce)
+    {
+        const int Count = 10_000;
+        var operations = Enumerable.Range(0, Count).Select(_ => new WorkloadRead()).ToArray<KvOperation>();
+        var ends = operations.ToDictionary(operation => operation, _ => new TaskCompletionSource());
+        var begun = 0;
+        var ended = 0;
+        DriverCalls? calls = null;
+        calls = new DriverCalls(AnswerAsync, (operation, _) =>
+        {
+            BeginNext();
+            BeginNext();
+            Interlocked.Increment(ref ended);
+            ends[operation].SetResult();
+        });
+
+        BeginNext();
+
+        var all = Task.WhenAll(ends.Values.Select(end => end.Task));
+        await all.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+        Assert.Equal(Count, ended);
+
+        void BeginNext()
+        {
+            var index = Interlocked.Increment(ref begun) - 1;
+            if (index < Count)
+            {
+                calls!.Begin(operations[index]);
+            }
+        }
+
+        async Task<ClientAnswer> AnswerAsync(KvOperation operation)
+        {
+            await Task.CompletedTask.ConfigureAwait(
+                answersAtOnce ? ConfigureAwaitOptions.None : ConfigureAwaitOptions.ForceYielding);
+            return Done;
+        }
+    }
+}
