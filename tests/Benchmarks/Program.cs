@@ -7,6 +7,7 @@ using Testbed.Benchmarks.Calibration;
 using Testbed.Benchmarks.Commands;
 using Testbed.Benchmarks.Isal;
 using Testbed.Benchmarks.Micro;
+using Testbed.Benchmarks.Peers;
 using Testbed.Benchmarks.Study;
 using Testbed.Benchmarks.Support;
 using Testbed.Erasure;
@@ -60,6 +61,12 @@ internal static class Program
             return await EchoStore.RunAsync(args[1], args[2]);
         }
 
+        if (args is [HttpStore.CliCommand, var address])
+        {
+            await HttpStore.RunAsync(address);
+            return 0;
+        }
+
         if (args is ["relay", var target, var millis])
         {
             // network.sh reads the address, and ends the process.
@@ -77,7 +84,7 @@ internal static class Program
 
         if (command is not ("store" or "codec" or "load" or "checker" or "links" or "cluster"
             or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
-            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "clients" or "machine"
+            or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "peers" or "machine"
             or "coverage" or "calibration")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
@@ -101,7 +108,7 @@ internal static class Program
         }
 
         Console.Out.WriteLine();
-        var limit = command is "soak" or "calibration" ? Timeout.InfiniteTimeSpan : CommandTimeout;
+        var limit = command is "soak" or "calibration" or "peers" ? Timeout.InfiniteTimeSpan : CommandTimeout;
         cancel.CancelAfter(limit);
         try
         {
@@ -124,6 +131,7 @@ internal static class Program
     private static int MaxArguments(string command) =>
         command switch
         {
+            "peers" => int.MaxValue,
             "soak" => 4,
             "store" or "isal" or "calibration" => 3,
             "containers" or "recovery" or "unary" or "promises" or "study" or "coverage" => 2,
@@ -182,8 +190,8 @@ internal static class Program
             case "adapters":
                 await AdaptersCommand.RunAsync(Console.Out, [64], LoadWarmup, LoadMeasured, cancel);
                 break;
-            case "clients":
-                await ClientsCommand.RunAsync(Console.Out, cancel);
+            case "peers":
+                await PeersCommand.RunAsync(Console.Out, args[1..], cancel);
                 break;
             case "gateway":
                 await GatewayCommand.RunAsync(Console.Out, new GatewayOptions(), cancel);
@@ -274,7 +282,9 @@ internal static class Program
               syncs           what it costs etcd that its writes and syncs are watched for a power-off
               gateway         unary calls to a node that carries operations out against the client's own streams
               adapters        what the clients of other stores cost, against a process that answers at once
-              clients         whole runs beside redis-benchmark
+              peers [STORE|LOAD...]
+                              whole runs beside other benchmarks and bare drivers. The variables YCSB and MEMTIER name
+                              a directory and a program, HARNESS another build, and TURNS the repetitions (3)
               containers      gets/s and start of containers against processes
               unary           unary calls to the leader of our Raft cluster and to etcd's (Debian's etcd-server), fsync
                               on both, five minutes

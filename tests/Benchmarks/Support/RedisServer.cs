@@ -1,5 +1,4 @@
 using System.Diagnostics;
-using System.Globalization;
 using Testbed.Client;
 using Testbed.Clients;
 using Testbed.Harness.Clusters.Processes;
@@ -51,18 +50,15 @@ internal static class RedisServer
     }
 
     /// <summary>Runs Redis's own benchmark on one connection.</summary>
-    public static async Task<(double PerSecond, double P50Micros)> BenchmarkAsync(
-        string address, string load, CancellationToken cancel)
+    private static async Task BenchmarkAsync(string address, string load, CancellationToken cancel)
     {
         var result = await ProgramRun.RunAsync(
             [Benchmark, "-p", PortOf(address), "--csv", "-c", "1", .. load.Split(' ')], ".",
             new Dictionary<string, string>(), cancel);
-
-        // "GET","385000.00", and in milliseconds the mean, the minimum, the median and more.
-        var row = result.Output.Trim().Split('\n')[^1].Split(',');
-        double Column(int index) => double.Parse(row[index].Trim('"'), CultureInfo.InvariantCulture);
-        return result.ExitCode == 0 ? (Column(1), 1000 * Column(4))
-            : throw new InvalidOperationException($"{Benchmark}: {result.LastLine}");
+        if (result.ExitCode != 0)
+        {
+            throw new InvalidOperationException($"{Benchmark}: {result.LastLine}");
+        }
     }
 
     private static string PortOf(string address) => address.Split(':')[1];
