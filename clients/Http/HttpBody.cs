@@ -37,7 +37,10 @@ internal sealed record HttpBody(byte[] Bytes)
     {
         var headers = response.Content.Headers;
         var stream = await response.Content.ReadAsStreamAsync(cancel);
-        var body = await ReadAsync(stream, limit, cancel);
+        var body = response.Headers.TransferEncodingChunked != true && headers.ContentLength is { } length
+            && length <= Math.Min(limit, Array.MaxLength)
+            ? await ReadDeclaredAsync(stream, (int)length, cancel)
+            : await ReadAsync(stream, limit, cancel);
         foreach (var coding in headers.ContentEncoding.Reverse())
         {
             body = await body.DecodeAsync(coding, limit, cancel);
@@ -49,6 +52,16 @@ internal sealed record HttpBody(byte[] Bytes)
             IsUnframed = headers.ContentLength is null && response.Headers.TransferEncodingChunked != true
                 && response.StatusCode is not (HttpStatusCode.NoContent or HttpStatusCode.NotModified),
         };
+    }
+
+    /// <summary>Reads a body without copying it. The stream throws if the connection ends before the body.</summary>
+    private static async Task<HttpBody> ReadDeclaredAsync(Stream stream, int length, CancellationToken cancel)
+    {
+        var bytes = GC.AllocateUninitializedArray<byte>(length);
+
+        // A response to HEAD declares a length and has no body.
+        var count = await stream.ReadAtLeastAsync(bytes, length, throwOnEndOfStream: false, cancel);
+        return new HttpBody(count == length ? bytes : bytes[..count]);
     }
 
     private static async Task<HttpBody> ReadAsync(Stream stream, long limit, CancellationToken cancel)

@@ -79,7 +79,7 @@ internal sealed class HttpStandIn : IDisposable
             }
 
             await stream.WriteAsync(Encoding.Latin1.GetBytes(answer));
-            if (answer.StartsWith(UnframedHead, StringComparison.Ordinal))
+            if (answer.StartsWith(UnframedHead[..^2], StringComparison.Ordinal))
             {
                 return;
             }

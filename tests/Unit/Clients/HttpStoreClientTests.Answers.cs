@@ -71,6 +71,22 @@ public sealed partial class HttpStoreClientTests
         }
     }
 
+    [Theory]
+    [InlineData(0, Outcome.Ok)]
+    [InlineData(1, Outcome.Failed)]
+    public async Task A_value_shorter_than_its_declared_length_is_a_failed_read(int missing, Outcome expected)
+    {
+        var answer = Unframed("value").Replace(
+            "\r\n\r\n", $"\r\nContent-Length: {5 + missing}\r\n\r\n", StringComparison.Ordinal);
+        using var server = new HttpStandIn(_ => answer);
+        await using var client = Connect(Plain + "'value_encoding': 'raw'", [server.Address]);
+
+        var read = await client.GetAsync(Key, TimeSpan.FromSeconds(missing == 0 ? 30 : 1));
+
+        Assert.Equal(expected, read.Outcome);
+        Assert.Equal(missing == 0 ? "value"u8.ToArray() : [], read.Value.ToArray());
+    }
+
     [Fact]
     public async Task A_corrupt_value_that_no_cut_explains_reaches_the_check()
     {
