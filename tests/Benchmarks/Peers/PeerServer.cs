@@ -13,7 +13,8 @@ internal sealed class PeerServer(string store, IReadOnlyList<string> harness, Ca
 {
     private const string HttpDescription = """
         { "promises": "linearizable", "start": { "program": "none" },
-          "client": { "kind": "http", "read": "GET /{key}", "write": "PUT /{key}", "delete": "DELETE /{key}" } }
+          "client": { "kind": "http", "value_encoding": "raw",
+                      "read": "GET /{key}", "write": "PUT /{key}", "delete": "DELETE /{key}" } }
         """;
 
     private Process? _process;
