@@ -10,6 +10,12 @@ namespace Testbed.Clients;
 /// <param name="end">Completes the operation, whereupon its owner may submit the next.</param>
 internal sealed class DriverCalls(Func<KvOperation, Task<ClientAnswer>> answer, Action<KvOperation, ClientAnswer> end)
 {
+    /// <summary>
+    /// The longest streak of lone operations that are answered without a wait, as by a server on the same CPU. The
+    /// streak may hold the socket event thread, which other sockets need.
+    /// </summary>
+    private const int MaxStreak = 256;
+
     /// <summary>The instance for which this thread is ending an operation, if it may take on the next.</summary>
     [ThreadStatic]
     private static DriverCalls? _ending;
@@ -17,44 +23,61 @@ internal sealed class DriverCalls(Func<KvOperation, Task<ClientAnswer>> answer, 
     [ThreadStatic]
     private static KvOperation? _next;
 
+    private int _streak;
+
     public void Begin(KvOperation operation)
     {
-        if (operation.IsAlone)
+        if (operation.IsAlone && ++_streak <= MaxStreak)
         {
             _ = CarryOutAsync(operation);
+            return;
         }
-        else if (_ending == this && _next is null)
+
+        _streak = 0;
+        var left = operation;
+        if (_ending == this && !operation.IsAlone)
         {
-            // This thread is about to become free, so it saves waking another.
-            _next = operation;
+            // This thread takes on the last operation that it submits. An earlier one must not wait for it.
+            (left, _next) = (_next, operation);
         }
-        else
+
+        if (left is not null)
         {
-            _ = Task.Run(() => CarryOutAsync(operation));
+            _ = Task.Run(() => CarryOutAsync(left));
         }
     }
 
     private async Task CarryOutAsync(KvOperation operation)
     {
         var call = answer(operation);
-
-        // If every answer came at once, one client would keep the thread while the others' answers wait for it.
-        var takesNext = !call.IsCompleted;
-        var result = await call;
-        if (!takesNext)
+        if (call.IsCompleted)
         {
-            end(operation, result);
+            // Take on nothing, or one client could keep the thread while the others' answers wait for it.
+            end(operation, await call);
             return;
         }
 
-        _ending = this;
-        end(operation, result);
-        var next = _next;
-        _ending = null;
-        _next = null;
-        if (next is not null)
+        var result = await call;
+        _streak = 0;
+        EndAndTakeNext(operation, result);
+    }
+
+    private void EndAndTakeNext(KvOperation operation, ClientAnswer result)
+    {
+        var outer = (_ending, _next);
+        (_ending, _next) = (this, null);
+        try
         {
-            _ = CarryOutAsync(next);
+            end(operation, result);
+        }
+        finally
+        {
+            var next = _next;
+            (_ending, _next) = outer;
+            if (next is not null)
+            {
+                _ = CarryOutAsync(next);
+            }
         }
     }
 }

@@ -76,8 +76,7 @@ public abstract class KvOperation
     public bool IsWorkload { get; set; }
 
     /// <summary>
-    /// True if the load has nothing else in flight or waiting, so that a slow call on the submitting thread or on the
-    /// socket's delays no other request.
+    /// True if the load has no other operation in flight, so that the client may do its work on the submitting thread.
     /// </summary>
     public bool IsAlone { get; set; }
 

@@ -25,6 +25,7 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
     private readonly string _swap;
     private volatile SqlDialect _dialect;
     private volatile bool _isKept;
+    private volatile bool _expectsFaults;
     private volatile StoreFault? _fatal;
 
     public SqlClient(SqlDialect dialect, ExternalClientOptions options)
@@ -54,7 +55,11 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
 
     protected override bool NodesForward => _dialect.IsMultiPrimary;
 
-    public override IEnumerable<Type> PrepareForFaults() => base.PrepareForFaults().Append(_dialect.GetType());
+    public override IEnumerable<Type> PrepareForFaults()
+    {
+        _expectsFaults = true;
+        return base.PrepareForFaults().Append(_dialect.GetType());
+    }
 
     protected override StoreFault FaultOf(Exception exception) => _dialect.FaultOf(exception);
 
@@ -93,8 +98,9 @@ internal sealed class SqlClient : PooledClient<SqlSession>, IBatchClient
         var primary = _logins[node].Primary;
         var begunAt = primary.Now;
 
-        // With others in flight, the socket event thread would make them wait while it runs the driver.
-        session.CompleteInline(call.IsAlone);
+        // All other sockets wait while the event thread runs the driver. After a fault, that would include the time to
+        // compile the driver's error handling, which would count as downtime.
+        session.CompleteInline(call.IsAlone && !_expectsFaults);
         try
         {
             // A plain query does not show the role of the server that answers it.

@@ -18,6 +18,23 @@ public sealed class DriverCallsTests
     }
 
     [Fact]
+    public void A_lone_client_whose_answers_come_at_once_does_not_keep_its_thread_for_ever()
+    {
+        var thread = Environment.CurrentManagedThreadId;
+        var inline = 0;
+        var calls = new DriverCalls(
+            _ => Task.FromResult(Done),
+            (_, _) => Interlocked.Add(ref inline, Environment.CurrentManagedThreadId == thread ? 1 : 0));
+
+        for (var i = 0; i < 257; i++)
+        {
+            calls.Begin(new WorkloadRead { IsAlone = true });
+        }
+
+        Assert.Equal(256, inline);
+    }
+
+    [Fact]
     public async Task A_driver_that_is_slow_to_call_does_not_hold_up_the_submitter_of_many()
     {
         var cancel = TestContext.Current.CancellationToken;
