@@ -73,8 +73,10 @@ internal sealed class BareLoop(PeerCell cell)
     /// <summary>Sends each operation when it is due, and counts its latency from then, as the harness does.</summary>
     private Task Pace(List<BareSession> sessions)
     {
-        var idle = Channel.CreateUnbounded<BareSession>();
-        sessions.ForEach(session => idle.Writer.TryWrite(session));
+        // As in the harness's pools, the session that was used last is used again.
+        var idle = new ConcurrentStack<BareSession>(sessions);
+        var free = Channel.CreateUnbounded<bool>();
+        sessions.ForEach(_ => free.Writer.TryWrite(true));
         using var sleeper = new PreciseSleeper();
         List<Task> sent = [];
         for (var due = Stopwatch.GetTimestamp(); due < _until; due += Gap())
@@ -93,14 +95,16 @@ internal sealed class BareLoop(PeerCell cell)
 
         async Task SendOnIdleAsync(long due)
         {
-            var session = await idle.Reader.ReadAsync();
+            await free.Reader.ReadAsync();
+            var session = idle.TryPop(out var warmest) ? warmest : throw new UnreachableException();
             try
             {
                 await SendAsync(session, due);
             }
             finally
             {
-                idle.Writer.TryWrite(session);
+                idle.Push(session);
+                free.Writer.TryWrite(true);
             }
         }
     }

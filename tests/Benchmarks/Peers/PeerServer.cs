@@ -95,7 +95,14 @@ internal sealed class PeerServer(string store, IReadOnlyList<string> harness, Ca
         if (_process is null)
         {
             var variables = new Dictionary<string, string> { ["XDG_STATE_HOME"] = DirectoryPath };
-            await ProgramRun.RunAsync([.. harness, "cluster", "down"], DirectoryPath, variables, CancellationToken.None);
+            var down = await ProgramRun.RunAsync(
+                [.. harness, "cluster", "down"], DirectoryPath, variables, CancellationToken.None);
+            if (down.ExitCode != 0)
+            {
+                // The directory holds the only record of the server's processes.
+                await Console.Error.WriteLineAsync($"cluster down failed, so {DirectoryPath} is kept: {down.LastLine}");
+                return;
+            }
         }
         else
         {

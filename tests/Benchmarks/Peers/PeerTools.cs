@@ -94,7 +94,7 @@ internal sealed class PeerTools(PeerServer server, CancellationToken cancel)
             Number(output, @"\[READ\], 99thPercentileLatency\(us\), (\d+)"), 1e6 * cpus / rate);
     }
 
-    /// <summary>Uses one connection with a pipeline, as the harness does.</summary>
+    /// <summary>Uses one connection with a pipeline, as the harness does for its reads.</summary>
     private async Task<Measurement> MemtierAsync(string program, PeerCell cell)
     {
         var common = Invariant($"-s 127.0.0.1 -p {server.Port} -t 1 -c 1 -d {cell.ValueBytes} --key-minimum 1 ")

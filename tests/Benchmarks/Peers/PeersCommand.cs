@@ -30,7 +30,21 @@ internal static class PeersCommand
         var harness = Variable("HARNESS") is { } named ? [named] : NodeProgram.In(AppContext.BaseDirectory, "harness");
         var table = new MetricTable(
             4, "store", "clients", "value", "peer", "our ops/s", "our p50 us", "rate", "p50", "p99", "CPU");
-        foreach (var store in Stores.Where(store => words.Contains(store) || !words.Intersect(Stores).Any()))
+        try
+        {
+            foreach (var store in Stores.Where(store => words.Contains(store) || !words.Intersect(Stores).Any()))
+            {
+                await AddRowsAsync(store);
+            }
+        }
+        finally
+        {
+            // A store that is not installed must not cost the rows before it.
+            output.WriteLine($"The last four columns are our figure divided by the peer's; medians of {turns} turns.");
+            table.Print(output);
+        }
+
+        async Task AddRowsAsync(string store)
         {
             await using var server = new PeerServer(store, harness, cancel);
             await server.StartAsync();
@@ -38,13 +52,10 @@ internal static class PeersCommand
             foreach (var cell in cells.Where(cell => loads.Count == 0 || loads.Contains(cell.Load)))
             {
                 var peers = PeersOf(store, server, cancel).Where(peer => peer.Suits(cell)).ToList();
-                var pairs = await MeasureAsync(server, cell, peers, turns);
+                var pairs = await MeasureAsync(server, cell, peers, peers.Count == 0 ? 0 : turns);
                 peers.ForEach(peer => table.Add([store, cell.Load, cell.Size, peer.Name, .. Figures(pairs[peer])]));
             }
         }
-
-        output.WriteLine($"The last four columns are our figure divided by the peer's; medians of {turns} turns.");
-        table.Print(output);
     }
 
     private static IEnumerable<Peer> PeersOf(string store, PeerServer server, CancellationToken cancel)
@@ -59,7 +70,7 @@ internal static class PeersCommand
             "redis" =>
             [
                 Variable("MEMTIER") is { } program ? tools.Memtier(program) : null, tools.RedisBenchmark,
-                bare with { Suits = cell => cell.Clients == 1 || cell.Rate is not null || Variable("MEMTIER") is null },
+                bare with { Suits = cell => cell.Clients == 1 || cell.Rate is not null },
             ],
             _ => [bare],
         };
@@ -72,11 +83,19 @@ internal static class PeersCommand
         List<(Peer Peer, Measurement Ours, Measurement Theirs)> all = [];
         for (var turn = 0; turn < turns; turn++)
         {
-            var ours = await server.MeasureAsync(cell);
+            // The harness goes first and last by turns, in case the order favours one side.
+            var ours = turn % 2 == 0 ? await server.MeasureAsync(cell) : null;
+            List<Measurement> theirs = [];
             foreach (var peer in peers)
             {
-                all.Add((peer, ours, await peer.MeasureAsync(cell)));
-                await Console.Error.WriteLineAsync($"{cell.Load}, {cell.Size}: {ours}; {peer.Name} {all[^1].Theirs}");
+                theirs.Add(await peer.MeasureAsync(cell));
+            }
+
+            ours ??= await server.MeasureAsync(cell);
+            foreach (var (peer, measured) in peers.Zip(theirs))
+            {
+                all.Add((peer, ours, measured));
+                await Console.Error.WriteLineAsync($"{cell.Load}, {cell.Size}: {ours}; {peer.Name} {measured}");
             }
         }
 
