@@ -135,7 +135,7 @@ fi
 # A clone has no precompiled copy. Commands that measure nothing start sooner if their code is optimised only when hot.
 case ${1-} in
   list | systems | trend | check | report | get | set | cas | delete | scan)
-    export DOTNET_TieredCompilation=1 DOTNET_TieredPGO=0
+    export DOTNET_TieredCompilation="${DOTNET_TieredCompilation-1}" DOTNET_TieredPGO="${DOTNET_TieredPGO-0}"
     ;;
 esac
 exec "$program" "$@"
