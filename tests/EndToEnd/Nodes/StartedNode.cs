@@ -103,18 +103,26 @@ internal sealed class StartedNode : IAsyncDisposable
             "--data", data, "--exit-with-parent", .. more,
         ]);
         await process.ServingAsync();
+        if (strategy == "raft" && nodes.Length == 1)
+        {
+            // A node serves before its first election, and unary calls are not retried.
+            await process.UntilAsync("lead", async probe => (await probe.StatusAsync(Cancel))?["role"] == "leader");
+        }
+
         return process;
     }
 
-    public async Task ServingAsync()
+    public Task ServingAsync() => UntilAsync("serve", probe => probe.IsServingAsync(Cancel));
+
+    private async Task UntilAsync(string verb, Func<NodeProbe, Task<bool>> holds)
     {
         using var probe = new NodeProbe(Address);
         using var pause = new PeriodicTimer(TimeSpan.FromMilliseconds(50));
         var until = Stopwatch.StartNew();
-        while (!await probe.IsServingAsync(Cancel))
+        while (!await holds(probe))
         {
             Assert.False(_process.HasExited, $"node ended: {Errors}");
-            Assert.True(until.Elapsed < WaitTimeout, $"node does not serve: {Errors}");
+            Assert.True(until.Elapsed < WaitTimeout, $"node does not {verb}: {Errors}");
             await pause.WaitForNextTickAsync(Cancel);
         }
     }
