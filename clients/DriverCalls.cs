@@ -43,7 +43,8 @@ internal sealed class DriverCalls(Func<KvOperation, Task<ClientAnswer>> answer, 
 
         if (left is not null)
         {
-            _ = Task.Run(() => CarryOutAsync(left));
+            // A thread serves its own queue first, so with Task.Run a few clients would overtake all the others.
+            ThreadPool.UnsafeQueueUserWorkItem(queued => _ = CarryOutAsync(queued), left, preferLocal: false);
         }
     }
 

@@ -54,6 +54,39 @@ public sealed class DriverCallsTests
         Assert.True(await wasInTime.Task);
     }
 
+    [Fact]
+    public async Task Clients_of_a_closed_loop_take_turns_even_if_every_answer_comes_at_once()
+    {
+        const int Clients = 1000;
+        const int Share = 40;
+        var counts = Enumerable.Range(0, Clients).ToDictionary(KvOperation (_) => new WorkloadRead(), _ => new int[1]);
+        var left = Clients * Share;
+        var done = new TaskCompletionSource(TaskCreationOptions.RunContinuationsAsynchronously);
+        using var started = new ManualResetEventSlim();
+        DriverCalls? calls = null;
+        calls = new DriverCalls(_ => Task.FromResult(Done), (client, _) =>
+        {
+            started.Wait();
+            counts[client][0]++;
+            var remaining = Interlocked.Decrement(ref left);
+            if (remaining >= Clients)
+            {
+                calls!.Begin(client);
+            }
+            else if (remaining == 0)
+            {
+                done.SetResult();
+            }
+        });
+
+        counts.Keys.ToList().ForEach(calls.Begin);
+        started.Set();
+        await done.Task.WaitAsync(TimeSpan.FromSeconds(60), TestContext.Current.CancellationToken);
+
+        var median = counts.Values.Select(count => count[0]).Order().ElementAt(Clients / 2);
+        Assert.InRange(median, Share / 2, Share * 2);
+    }
+
     [Theory]
     [InlineData(true)]
     [InlineData(false)]
