@@ -20,7 +20,9 @@ internal sealed class PeerTools(PeerServer server, CancellationToken cancel)
     public Peer RedisBenchmark => new("redis-benchmark", cell => cell.ReadPercent == 100, RedisBenchmarkAsync);
 
     /// <param name="home">A release of YCSB with its JDBC binding, and PostgreSQL's driver in that binding's lib.</param>
-    public Peer Ycsb(string home) => new("YCSB", cell => cell.Rate is null, cell => YcsbAsync(home, cell));
+    /// <remarks>Hundreds of its threads take longer to log in than a turn lasts.</remarks>
+    public Peer Ycsb(string home) =>
+        new("YCSB", cell => cell is { Rate: null, Clients: <= 64 }, cell => YcsbAsync(home, cell));
 
     public Peer Memtier(string program) => new("memtier", cell => cell.Rate is null, cell => MemtierAsync(program, cell));
 
