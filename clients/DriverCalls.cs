@@ -43,8 +43,10 @@ internal sealed class DriverCalls(Func<KvOperation, Task<ClientAnswer>> answer, 
 
         if (left is not null)
         {
-            // A thread serves its own queue first, so with Task.Run a few clients would overtake all the others.
-            ThreadPool.UnsafeQueueUserWorkItem(queued => _ = CarryOutAsync(queued), left, preferLocal: false);
+            // A pool thread serves its own queue first, so with Task.Run a few clients would overtake all the others.
+            // Any other thread has such a queue only under a virtual clock, which must see the work.
+            var preferLocal = !Thread.CurrentThread.IsThreadPoolThread;
+            ThreadPool.QueueUserWorkItem(queued => _ = CarryOutAsync(queued), left, preferLocal);
         }
     }
 
