@@ -26,10 +26,7 @@ internal sealed record Thresholds
 
     public bool IsEmpty => All.Count == 0;
 
-    /// <summary>
-    /// All thresholds, including the three shorthands above. Unlike a <c>--limit</c> expression, a shorthand passes if
-    /// the run has no operations of the relevant type.
-    /// </summary>
+    /// <summary>All thresholds, including the three shorthands above.</summary>
     public IReadOnlyList<Threshold> All =>
     [
         .. Short("reads.p99", "<=", MaxReadP99Nanos / 1e3, MaxReadP99Nanos),
@@ -47,7 +44,7 @@ internal sealed record Thresholds
 
         var shown = nanos is { } time
             ? DurationText.Format(time) : value.ToString(CultureInfo.InvariantCulture);
-        return [Threshold.Of(metric, comparison, value, shown) with { MayLack = true }];
+        return [Threshold.Of(metric, comparison, value, shown)];
     }
 
     public static Thresholds Of(RunSpec spec) => new()

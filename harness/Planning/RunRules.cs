@@ -286,7 +286,7 @@ internal static class RunRules
     {
         var scope = RunScope.Of(run.Data.Workload, plan, run.Faults.UpgradeAtNanos, run.Load, run.Store, run.Place);
         var errors = string.Join('\n',
-            from limit in run.Thresholds.Limits
+            from limit in run.Thresholds.All
             let why = limit.WhyNotIn(scope)
             where why is not null
             select $"--limit \"{limit.Text}\": {why}");

@@ -26,12 +26,6 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
     /// <summary>True if the user specified a phase explicitly, including <c>measured</c>.</summary>
     public bool NamesPhase { get => field || Phase != PhaseNames.Measured; init; }
 
-    /// <summary>
-    /// True if a run without the relevant operations meets the threshold. The first release's threshold options behave
-    /// this way, because scripts pass them with any workload.
-    /// </summary>
-    public bool MayLack { get; init; }
-
     private bool IsUpper => Comparison[0] == '<';
 
     /// <summary>Creates a threshold that applies to the whole measurement.</summary>
@@ -60,14 +54,14 @@ public sealed record Threshold(string Text, ThresholdMetric Metric, string Compa
 
     /// <summary>
     /// Evaluates the threshold against a run. Returns the result for the summary, and a failure message that is null if
-    /// the threshold was met. A missing metric fails the threshold unless <see cref="MayLack"/> is set. A threshold that
-    /// only the machine's disturbances may have failed is not judged, nor is one within the range of an inexact value.
+    /// the threshold was met. A missing metric fails the threshold. A threshold that only the machine's
+    /// disturbances may have failed is not judged, nor is one within the range of an inexact value.
     /// </summary>
     public (ThresholdFinding Finding, string? Missed) Hold(Summary run)
     {
         MetricValue value = Metric.Of(run, Phase);
         (double? bound, string words) = BoundIn(run);
-        bool isKept = value.Value is double has ? bound is double to && Keeps(has, to) : MayLack;
+        bool isKept = value.Value is double has && bound is double to && Keeps(has, to);
         bool isExcused = IsUndecided(value, bound)
             || (!isKept && value.Undisturbed is double least && bound is double limit && Keeps(least, limit));
         string? missed = isKept || isExcused ? null : Missed(value, bound, words);

@@ -93,10 +93,10 @@ public sealed class ThresholdOptionTests
     }
 
     [Fact]
-    public async Task The_three_options_of_old_are_short_for_limits_and_are_held_against_any_run()
+    public async Task The_three_options_of_old_are_short_for_limits()
     {
         using var cli = new CliRun();
-        Assert.Equal(0, await cli.Run("run", "--workload", "e", "--max-read-p99", "1500us", "--max-write-p99", "2s",
+        Assert.Equal(0, await cli.Run("run", "--workload", "a", "--max-read-p99", "1500us", "--max-write-p99", "2s",
             "--min-goodput", "1.5k"));
         var thresholds = cli.Captured!.Thresholds;
         Assert.Equal(["reads.p99 <= 1500us", "writes.p99 <= 2s", "goodput >= 1500"],
@@ -104,9 +104,9 @@ public sealed class ThresholdOptionTests
         Assert.All(thresholds.All, threshold =>
         {
             Assert.True(ThresholdText.TryParse(threshold.Text, (_, _) => "", out var read, out var why), why);
-            Assert.Equal(threshold, read with { MayLack = true });
+            Assert.Equal(threshold, read);
         });
-        Assert.Equal(0, await cli.Run("run", "--workload", "c", "--max-write-p99", "1ms"));
+        Assert.Equal(64, await cli.Run("run", "--workload", "c", "--max-write-p99", "1ms"));
     }
 
     [Fact]

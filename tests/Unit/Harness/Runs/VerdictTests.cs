@@ -80,7 +80,7 @@ public sealed class VerdictTests : IDisposable
     [InlineData(989, 11, null, true)]
     [InlineData(4, 584, null, true)]
     [InlineData(0, 1, null, true)]
-    [InlineData(0, 0, null, false)]
+    [InlineData(0, 0, null, true)]
     public void A_limit_on_latency_counts_every_operation_that_was_offered(
         long ok, long failed, double? p99Us, bool isMissed)
     {
@@ -91,12 +91,12 @@ public sealed class VerdictTests : IDisposable
     }
 
     [Fact]
-    public void The_option_for_writes_is_missed_by_unknown_ones_and_kept_where_there_are_none()
+    public void The_option_for_writes_is_missed_by_unknown_ones_and_where_there_are_none()
     {
         var limits = new Thresholds { MaxWriteP99Nanos = 1000 };
         var updates = Reads(10, 0, 0.5) with { Operation = "update", Unknown = 3 };
         Wording.Hold(Missed(limits, Reads(10, 0, 0.5), updates with { OfferedP99Us = null }));
-        Assert.Null(Missed(limits, Reads(10, 0, 0.5)));
+        Assert.NotNull(Missed(limits, Reads(10, 0, 0.5)));
     }
 
     [Fact]
