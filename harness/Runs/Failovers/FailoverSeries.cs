@@ -44,6 +44,9 @@ internal sealed class FailoverSeries(
     /// <summary>The last round, if its fault had no effect or its trigger failed.</summary>
     private Failover? _uncounted;
 
+    /// <summary>True if a trigger left the old primary out of the cluster, as a planned switchover may.</summary>
+    private bool _isRetired;
+
     /// <summary>True if this round's wait for the application has already expired.</summary>
     private bool _isAppOverdue;
 
@@ -100,8 +103,8 @@ internal sealed class FailoverSeries(
             var isSingle = store.Nodes == 1 && witness.Doubt is null && completed.All(each => each.Unasked is null);
             var kind = isSingle ? CauseKind.PartlyJudged : CauseKind.NotShown;
             var gaps = reasons.OfType<string>().Select(reason => new Cause(kind, reason));
-            return _failure is null ? gaps
-                : gaps.Append(new Cause(CauseKind.PartlyJudged, _failure) { Fault = _unhealed });
+            var unfinished = _isRetired ? CauseKind.PartlyJudged : CauseKind.NotShown;
+            return _failure is null ? gaps : gaps.Append(new Cause(unfinished, _failure) { Fault = _unhealed });
         }
 
         var count = completed.Count == 0 ? "no failover"
@@ -444,6 +447,7 @@ internal sealed class FailoverSeries(
         {
             if (await PollAsync(() => witness.WhyIncompleteAsync(cancel), deadline, cancel) is { } gap)
             {
+                _isRetired = faults.Trigger is not null;
                 return $"the cluster was not complete again {Within}: {gap}";
             }
 

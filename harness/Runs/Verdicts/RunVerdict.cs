@@ -55,6 +55,13 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
             .. OfSuccess(load, faults, found, metrics),
             .. OfFinalRead(store, faults, found, metrics, loss),
         ]);
+
+        // Whatever stopped the run early normally fails it, but a pass must not depend on that.
+        if (found.FinalRead is null && VerdictTable.ExitCodeOf(causes) == VerdictTable.OkExitCode)
+        {
+            causes = VerdictTable.Sorted([.. causes, new(CauseKind.NotShown, "the final read did not take place")]);
+        }
+
         causes = [.. causes.Select(cause => WithStoresWords(cause, metrics))];
         var reason = VerdictText.Reason(causes, promises, title, metrics.Operations);
         if (VerdictTable.VerdictOf(causes).Counts() && PoolText.Limit(metrics.PoolWait) is { } limit)

@@ -358,6 +358,31 @@ public sealed class FailoverRunTests : IDisposable
         Assert.Null(run.Summary.SplitBrains);
     }
 
+    [Theory]
+    [InlineData("--failover-by=kill", 3)]
+    [InlineData("--trigger=switch", 0)]
+    public void A_last_round_that_leaves_the_cluster_incomplete_passes_only_after_a_trigger(string how, int exitCode)
+    {
+        var isBack = false;
+        _shell = async (_, cancel) =>
+        {
+            await Task.Delay(TimeSpan.FromSeconds(1), _time, cancel);
+            _leader = 1;
+            await Task.Delay(TimeSpan.FromSeconds(2), _time, cancel);
+            isBack = true;
+            return new ProgramResult(0, "switched", "");
+        };
+        _host.Says = node => new()
+        {
+            ["role"] = node == Leader() || (node == 0 && (isBack || _host.Launches.Count > 3)) ? "leader" : "follower",
+        };
+
+        var run = Run("--failovers=1", how);
+
+        Assert.Equal(("VALID, PARTLY JUDGED", exitCode), (Standing.Of(run.Summary).Word, run.Summary.ExitCode));
+        Assert.Contains("the cluster was not complete again", run.Summary.VerdictReason, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void A_node_that_takes_over_after_the_wait_is_named_as_a_late_successor()
     {

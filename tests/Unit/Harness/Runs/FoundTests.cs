@@ -39,6 +39,16 @@ public sealed class FoundTests
         Wording.Hold(judged.Select(each => each.Reason));
     }
 
+    [Fact]
+    public void A_history_without_the_final_read_does_not_pass()
+    {
+        var valid = Judge("nothing", LostWrite[..2], new RunFindings());
+        var found = Judge("nothing", LostWrite, new RunFindings());
+
+        Assert.Equal((VerdictKind.Valid, ExitCodes.Undecided), (valid.Verdict, valid.ExitCode));
+        Assert.Equal((VerdictKind.Found, ExitCodes.Undecided), (found.Verdict, found.ExitCode));
+    }
+
     [Theory]
     [InlineData("staleness <= 30ns, no-lost-writes, read-your-writes, monotonic-reads", VerdictKind.Found, 0)]
     [InlineData("staleness <= 29ns", VerdictKind.Invalid, 2)]
