@@ -132,10 +132,10 @@ if [ "$policy" != ignore ]; then
     export TESTBED_NODE_PROGRAM="$native/testbed-node"
   fi
 fi
-# A clone has no precompiled copy. Commands that measure nothing start sooner if their code is optimised only when hot.
+# A clone's harness is not precompiled. Commands that measure nothing start sooner if their code is optimised only when hot.
 case ${1-} in
   list | systems | trend | check | report | get | set | cas | delete | scan)
-    export DOTNET_TieredCompilation="${DOTNET_TieredCompilation-1}" DOTNET_TieredPGO="${DOTNET_TieredPGO-0}"
+    export DOTNET_TC_QuickJit="${DOTNET_TC_QuickJit-1}"
     ;;
 esac
 exec "$program" "$@"

@@ -1,3 +1,3 @@
 using Testbed.Harness.Cli;
 
-return PrecompiledCopy.TryRun(args) ?? EntryPoint.Run(args);
+return EntryPoint.Run(args);

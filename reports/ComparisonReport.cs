@@ -86,7 +86,7 @@ public static class ComparisonReport
 
         RunData Load(string directory)
         {
-            RunData run = RunData.Load(directory);
+            RunData run = RunData.Open(directory);
             return judge is null ? run : run with { Summary = judge(run.Summary) };
         }
     }
@@ -96,8 +96,8 @@ public static class ComparisonReport
     public static string? Refusal(
         IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, bool force)
     {
-        RunData[] baseline = [.. baselineDirectories.Select(RunData.Load)];
-        RunData[] candidate = [.. candidateDirectories.Select(RunData.Load)];
+        RunData[] baseline = [.. baselineDirectories.Select(RunData.Open)];
+        RunData[] candidate = [.. candidateDirectories.Select(RunData.Open)];
         Comparability comparability = Comparability.Of(baseline, candidate);
         return Twice(baseline, candidate) is { } twice ? twice.Text
             : force || comparability.Refusals.Count == 0 ? null : RefuseFor(comparability).Text;

@@ -62,6 +62,8 @@ internal sealed class RespConnection : PipelinedConnection
 
     protected override IEnumerable<PendingCall> Calls => _calls;
 
+    private static ReadOnlySpan<byte> LineEnd => "\r\n"u8;
+
     /// <summary>Sends a command of the load. Its arguments are copied before this returns.</summary>
     /// <param name="isAsked">True to send <c>ASKING</c> first, as required after an <c>ASK</c> redirect.</param>
     public RespCall Send(long deadline, bool isAsked, params ReadOnlySpan<ReadOnlyMemory<byte>> words) =>
@@ -114,21 +116,35 @@ internal sealed class RespConnection : PipelinedConnection
     private void Write(RespCall call, ReadOnlySpan<ReadOnlyMemory<byte>> words)
     {
         _calls.Enqueue(call);
-        WriteHead('*', words.Length);
+        var maxBytes = MaxHeadBytes;
         foreach (var word in words)
         {
-            WriteHead('$', word.Length);
-            Output.Write(word.Span);
-            Output.Write("\r\n"u8);
+            maxBytes += MaxHeadBytes + word.Length + LineEnd.Length;
         }
+
+        var command = Output.GetSpan(maxBytes);
+        var rest = WriteHead(command, '*', words.Length);
+        foreach (var word in words)
+        {
+            rest = WriteHead(rest, '$', word.Length);
+            word.Span.CopyTo(rest);
+            rest = WriteLineEnd(rest[word.Length..]);
+        }
+
+        Output.Advance(command.Length - rest.Length);
     }
 
-    private void WriteHead(char type, int count)
+    /// <summary>Returns the rest of the buffer.</summary>
+    private static Span<byte> WriteHead(Span<byte> to, char type, int count)
     {
-        var head = Output.GetSpan(MaxHeadBytes);
-        head[0] = (byte)type;
-        Utf8Formatter.TryFormat(count, head[1..], out var digits);
-        "\r\n"u8.CopyTo(head[(1 + digits)..]);
-        Output.Advance(digits + 3);
+        to[0] = (byte)type;
+        Utf8Formatter.TryFormat(count, to[1..], out var digits);
+        return WriteLineEnd(to[(1 + digits)..]);
+    }
+
+    private static Span<byte> WriteLineEnd(Span<byte> to)
+    {
+        LineEnd.CopyTo(to);
+        return to[LineEnd.Length..];
     }
 }

@@ -116,36 +116,6 @@ internal static class CliHost
         }
     }
 
-    /// <summary>
-    /// Returns false for help, the version, a dry run, a command line that cannot be parsed, and a command that reads
-    /// results or handles one key.
-    /// </summary>
-    public static bool MayMeasure(IReadOnlyList<string> argv)
-    {
-        if (argv is [var first, ..] && CommandTree.MeasuringNothing.Contains(first))
-        {
-            return false;
-        }
-
-        // A response file may be a pipe, which can be read only once.
-        if (argv.Any(word => word.StartsWith('@')))
-        {
-            return true;
-        }
-
-        var context = new CliContext { Out = TextWriter.Null, Error = TextWriter.Null, Argv = argv };
-        var args = WithPropertyFiles(argv);
-        var parse = CommandTree.CreateFor(context).Parse(args, Parsing);
-        var command = parse.CommandResult.Command;
-        if (parse.Errors.Count > 0 || parse.Action != command.Action || UsageErrors.Stray(parse, args) is not null)
-        {
-            return false;
-        }
-
-        return command.Options.OfType<Option<bool>>()
-            .All(option => option.Name != Flags.DryRun.Name || !parse.GetValue(option));
-    }
-
     /// <summary>YCSB takes several files with -P. The first is the workload, and the others add properties.</summary>
     private static List<string> WithPropertyFiles(IReadOnlyList<string> args)
     {

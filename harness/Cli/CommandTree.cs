@@ -16,10 +16,6 @@ internal static class CommandTree
         "Benchmarks key-value stores under faults, and checks every read and write. Attaches to your PostgreSQL, MySQL, "
             + "MongoDB or Redis by its URL, or starts a cluster of these, of other stores, or of your own.";
 
-    /// <summary>The commands for which a quick start matters more than the fastest code. See also harness.sh.</summary>
-    public static readonly string[] MeasuringNothing =
-        ["list", "systems", "trend", "check", "report", "get", "set", "cas", "delete", "scan"];
-
     /// <summary>Builds the command tree. The commands run in the given context.</summary>
     public static RootCommand Create(CliContext context) => RootOf(context, Commands(context));
 

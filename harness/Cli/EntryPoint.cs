@@ -1,4 +1,3 @@
-using System.Runtime.CompilerServices;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 
@@ -7,21 +6,13 @@ namespace Testbed.Harness.Cli;
 /// <summary>Prepares the process, and runs its command line.</summary>
 internal static class EntryPoint
 {
-    // Inlining would load the engine even if the precompiled copy runs the command.
-    [MethodImpl(MethodImplOptions.NoInlining)]
-    public static int Run(string[] args) => Guarded(args, () => Start(args))!.Value;
-
-    /// <summary>Returns null, and has no effect, if the command line may measure something.</summary>
-    public static int? RunUnlessMeasuring(string[] args) =>
-        Guarded(args, () => CliHost.MayMeasure(args) ? null : Start(args));
-
     /// <summary>Explains a failure that precedes the command, as <see cref="CliHost"/> does for the command.</summary>
-    private static int? Guarded(string[] args, Func<int?> start)
+    public static int Run(string[] args)
     {
         try
         {
             RequireCurrentDirectory();
-            return start();
+            return Start(args);
         }
         catch (Exception e)
         {

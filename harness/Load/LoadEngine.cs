@@ -94,21 +94,7 @@ internal sealed class LoadEngine
     /// Does all pending work, unless another thread owns the engine and will do it. While the sink is full, the work is
     /// left for a later call.
     /// </summary>
-    public void Pump()
-    {
-        while (Volatile.Read(ref _owner) == 0 && Interlocked.CompareExchange(ref _owner, 1, 0) == 0)
-        {
-            RunOwned();
-            Interlocked.Exchange(ref _owner, 0);
-
-            // Check again after releasing ownership. A thread that enqueued a slot just before the release saw an owner
-            // and returned without processing it.
-            if (Volatile.Read(ref _finished) is null || _sink.IsFull)
-            {
-                return;
-            }
-        }
-    }
+    public void Pump() => Pump(isCompletion: false);
 
     /// <summary>Enqueues a slot whose request has completed. Thread-safe.</summary>
     public void Finished(LoadSlot slot)
@@ -126,7 +112,7 @@ internal sealed class LoadEngine
             head = seen;
         }
 
-        Pump();
+        Pump(isCompletion: true);
     }
 
     /// <summary>Abandons all operations in flight. Their outcome is recorded as unknown.</summary>
@@ -245,7 +231,23 @@ internal sealed class LoadEngine
         _client.Submit(slot);
     }
 
-    private void RunOwned()
+    private void Pump(bool isCompletion)
+    {
+        while (Volatile.Read(ref _owner) == 0 && Interlocked.CompareExchange(ref _owner, 1, 0) == 0)
+        {
+            RunOwned(isCompletion);
+            Interlocked.Exchange(ref _owner, 0);
+
+            // Check again after releasing ownership. A thread that enqueued a slot just before the release saw an owner
+            // and returned without processing it.
+            if (Volatile.Read(ref _finished) is null || _sink.IsFull)
+            {
+                return;
+            }
+        }
+    }
+
+    private void RunOwned(bool isCompletion)
     {
         var busy = true;
         while (busy && !_sink.IsFull)
@@ -264,7 +266,11 @@ internal sealed class LoadEngine
                     busy |= phase.Dispatch();
                 }
 
-                _reporter.Flush();
+                // A closed loop is also pumped every few milliseconds, so its completions can wait for a batch.
+                if (!isCompletion || _inFlight == 0 || _phase is not ClosedLoopPhase)
+                {
+                    _reporter.Flush();
+                }
             }
             catch (Exception exception)
             {

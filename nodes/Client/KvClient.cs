@@ -373,6 +373,7 @@ internal sealed class KvClient : OwnerLoop, IKvClient, IClientOutput, ILinkOwner
             ExpectsValue = operation.ExpectsValue,
             Expected = operation.Expected,
             SparesBusyNodes = operation.IsWorkload,
+            BorrowsValue = !operation.RetainsResult,
         }, this);
     }
 

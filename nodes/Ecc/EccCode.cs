@@ -96,14 +96,13 @@ internal sealed class EccCode
 
     /// <summary>
     /// Decodes a value and verifies its checksum (invariant E8). Returns null on a mismatch, which means that an
-    /// element is corrupt. <c>trusts</c> skips the check and is set only by tests that inject a bug.
+    /// element is corrupt.
     /// </summary>
     internal byte[]? Decode(ReadOnlySpan<byte> indices, ReadOnlySpan<ReadOnlyMemory<byte>> elements,
-        int valueBytes,
-        ulong valueChecksum, bool trusts = false)
+        int valueBytes, ulong valueChecksum)
     {
         var value = valueBytes == 0 ? [] : GC.AllocateUninitializedArray<byte>(valueBytes);
-        return TryDecode(indices, elements, value, valueChecksum) || trusts ? value : null;
+        return TryDecode(indices, elements, value, valueChecksum) ? value : null;
     }
 
     /// <summary>Decodes into the caller's buffer. Returns false if the value's checksum does not match.</summary>

@@ -40,6 +40,9 @@ public readonly record struct ClientOperation(
 
     /// <summary>True if a node that is merely slow or overloaded must get the request only once.</summary>
     public bool SparesBusyNodes { get; init; }
+
+    /// <summary>True if the value of a get is needed only until <see cref="IClientOutput.Complete"/> returns.</summary>
+    public bool BorrowsValue { get; init; }
 }
 
 /// <summary>The outcome and cost of an operation.</summary>
@@ -48,7 +51,7 @@ public readonly struct ClientResult
     /// <summary>Whether the operation took effect, as far as the client knows.</summary>
     public required Outcome Outcome { get; init; }
 
-    /// <summary>The value returned by a successful get. The buffer is immutable, so the caller may keep it.</summary>
+    /// <summary>The value returned by a successful get. The caller may keep it, unless it only borrows it.</summary>
     public ReadOnlyMemory<byte> Value { get; init; }
 
     /// <summary>The entries returned by a scan. Null for other operations.</summary>

@@ -56,11 +56,16 @@ public sealed record RunData
     /// Loads a run directory or a link to one, even if the run ended before writing its summary. Throws
     /// <see cref="ResultsException"/> if the path is not a run directory.
     /// </summary>
-    public static RunData Load(string directory)
+    public static RunData Load(string directory) => Read(directory, isDeferred: false);
+
+    /// <summary>Like <see cref="Load"/>, but reads a large table only when it is used. The files must remain.</summary>
+    internal static RunData Open(string directory) => Read(directory, isDeferred: true);
+
+    private static RunData Read(string directory, bool isDeferred)
     {
         RunDirectory run = RunDirectory.Open(directory);
         Manifest manifest = run.ReadManifest();
-        IReadOnlyList<WindowRow> windows = run.ReadWindows();
+        IReadOnlyList<WindowRow> windows = Table(run.ReadWindows);
         IReadOnlyList<FaultRow> faults = run.ReadFaults();
         return new RunData
         {
@@ -68,16 +73,18 @@ public sealed record RunData
             Manifest = manifest,
             Summary = run.ReadSummary() ?? CutOff.Summary(manifest, windows, faults),
             Windows = windows,
-            Late = CsvRows.Read<LateRow>(run.LatePath),
-            Latencies = run.ReadLatency(),
+            Late = Table(() => CsvRows.Read<LateRow>(run.LatePath)),
+            Latencies = Table(run.ReadLatency),
             Faults = faults,
-            Nodes = run.ReadNodes(),
+            Nodes = Table(run.ReadNodes),
             RoleRows = CsvRows.Read<RoleRow>(run.RolesPath),
-            Cpu = CsvRows.Read<CpuRow>(run.CpuPath),
+            Cpu = Table(() => CsvRows.Read<CpuRow>(run.CpuPath)),
             Pauses = CsvRows.Read<PauseRow>(run.PausesPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
         };
+
+        IReadOnlyList<T> Table<T>(Func<IReadOnlyList<T>> read) => isDeferred ? new DeferredRows<T>(read) : read();
     }
 
     /// <summary>Builds the timeline of roles, from the samples of the nodes if the run recorded none.</summary>

@@ -10,9 +10,6 @@ namespace Testbed.Harness.Series.Gate;
 /// </summary>
 internal static class HarnessArchive
 {
-    /// <summary>The directory of a package's ReadyToRun copy of the harness, which a gate does not need.</summary>
-    public const string PrecompiledDirectory = "precompiled";
-
     private const UnixFileMode Runnable = (UnixFileMode)0b111_101_101;
 
     /// <summary>
@@ -33,8 +30,7 @@ internal static class HarnessArchive
         foreach (var file in Directory.GetFiles(root, "*", SearchOption.AllDirectories).Order(StringComparer.Ordinal))
         {
             var name = Path.GetRelativePath(root, file).Replace('\\', '/');
-            var isNeeded = Path.GetExtension(name) is not (".pdb" or ".xml")
-                && Path.GetDirectoryName(name) != PrecompiledDirectory;
+            var isNeeded = Path.GetExtension(name) is not (".pdb" or ".xml");
             if (isNeeded && (name.Split('/') is not ["runtimes", var platform, ..]
                 || platform is "unix" or "linux" || platform == (IsForArm ? "linux-arm64" : "linux-x64")))
             {

@@ -17,6 +17,9 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
     private readonly bool _mixesVersions = rounds.IsPlanted(EccMutants.MixedElementDecode);
     private readonly ReadChoice _choice = new(rounds);
 
+    /// <summary>The buffer of all borrowed values. An array for each would keep evicting the CPU's caches.</summary>
+    private byte[] _lent = [];
+
     private EccCode Code => rounds.Code;
 
     private PeerHealth Health => rounds.Health;
@@ -325,10 +328,10 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
             return false;
         }
 
-        var decoded = Code.Decode(
-            slot.DecodeIndices.AsSpan(0, width), slot.DecodeElements.AsSpan(0, width), valueBytes,
-                valueChecksum, trusts: _mixesVersions);
-        if (decoded is null)
+        var decoded = slot.BorrowsValue ? Lend(valueBytes) : GC.AllocateUninitializedArray<byte>(valueBytes);
+        var isWhole = Code.TryDecode(
+            slot.DecodeIndices.AsSpan(0, width), slot.DecodeElements.AsSpan(0, width), decoded.Span, valueChecksum);
+        if (!isWhole && !_mixesVersions)
         {
             // One element is corrupt, but it is unknown which. Discard them all and fetch them again.
             rounds.Counters.CorruptElements++;
@@ -339,6 +342,16 @@ internal sealed class GetMachine(OperationTable table, Rounds rounds, PutMachine
 
         value = decoded;
         return true;
+    }
+
+    private Memory<byte> Lend(int bytes)
+    {
+        if (_lent.Length < bytes)
+        {
+            _lent = GC.AllocateUninitializedArray<byte>(bytes);
+        }
+
+        return _lent.AsMemory(0, bytes);
     }
 
     private bool Mixes(OperationSlot slot, in EccElement element) =>

@@ -95,6 +95,7 @@ internal sealed class OperationEngine
         slot.Value = operation.Value;
         slot.ScanLimit = operation.ScanLimit;
         slot.SparesBusyNodes = operation.SparesBusyNodes;
+        slot.BorrowsValue = operation.BorrowsValue;
         _machines.Begin(slot);
     }
 

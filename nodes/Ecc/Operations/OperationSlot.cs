@@ -87,6 +87,9 @@ internal sealed class OperationSlot
     /// <inheritdoc cref="ClientOperation.SparesBusyNodes"/>
     internal bool SparesBusyNodes;
 
+    /// <inheritdoc cref="ClientOperation.BorrowsValue"/>
+    internal bool BorrowsValue;
+
     /// <summary>For each node, the number of replies that are sure to come unless its connection breaks.</summary>
     internal readonly byte[] Owed;
 
@@ -205,7 +208,7 @@ internal sealed class OperationSlot
         Degraded = false;
         AnythingSent = false;
         IsStoreFull = false;
-        SparesBusyNodes = false;
+        SparesBusyNodes = BorrowsValue = false;
         Resends = 0;
         Repeats = 0;
         Targets = Answered = GaveUp = Refused = Full = Votes = Acks = FinalizeAcks = Fenced = Witnesses = 0;

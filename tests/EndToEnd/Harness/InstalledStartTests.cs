@@ -1,17 +1,16 @@
 namespace Testbed.Tests.EndToEnd.Harness;
 
-/// <summary>The JIT's own list of methods shows which commands the package's precompiled copy runs.</summary>
+/// <summary>The JIT's own list of methods shows that the package's code is precompiled.</summary>
 [Concurrent]
 public sealed class InstalledStartTests
 {
     [Theory]
-    [InlineData("--help", 0, "Usage: harness", false)]
-    [InlineData("run --durration 5s", 64, "did you mean --duration?", false)]
-    [InlineData("run --dry-run", 0, "directory", false)]
-    [InlineData("systems", 0, "postgres", false)]
-    [InlineData("workload dump", 0, "20 operations", true)]
-    public async Task Short_commands_use_precompiled_code_and_others_do_not(
-        string line, int expectedCode, string phrase, bool isCompiledByJit)
+    [InlineData("--help", 0, "Usage: harness")]
+    [InlineData("run --durration 5s", 64, "did you mean --duration?")]
+    [InlineData("run --dry-run", 0, "directory")]
+    [InlineData("systems", 0, "postgres")]
+    [InlineData("workload dump", 0, "20 operations")]
+    public async Task Commands_start_from_precompiled_code(string line, int expectedCode, string phrase)
     {
         Assert.SkipUnless(
             Environment.GetEnvironmentVariable("INSTALLED_HARNESS") is not null, "no harness is installed");
@@ -25,7 +24,8 @@ public sealed class InstalledStartTests
         Assert.True(exitCode == expectedCode, $"exit {exitCode}\n{output}\n{error}");
         Assert.Contains(phrase, output + error, StringComparison.Ordinal);
         var methods = await File.ReadAllTextAsync(list, TestContext.Current.CancellationToken);
-        Assert.Equal(isCompiledByJit, methods.Contains(".CliHost:MainAsync(", StringComparison.Ordinal));
-        Assert.Equal(isCompiledByJit, methods.Contains(".Flags:.cctor(", StringComparison.Ordinal));
+        Assert.NotEmpty(methods);
+        Assert.DoesNotContain(".CliHost:MainAsync(", methods, StringComparison.Ordinal);
+        Assert.DoesNotContain(".Flags:.cctor(", methods, StringComparison.Ordinal);
     }
 }
