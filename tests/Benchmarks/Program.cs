@@ -1,4 +1,5 @@
 using System.Globalization;
+using System.Runtime.InteropServices;
 using BenchmarkDotNet.Configs;
 using BenchmarkDotNet.Jobs;
 using BenchmarkDotNet.Running;
@@ -50,6 +51,13 @@ internal static class Program
             key.Cancel = true;
             cancel.Cancel();
         };
+
+        // The servers of "peers" would outlive this process, so it must get the time to stop them.
+        using var terminated = PosixSignalRegistration.Create(PosixSignal.SIGTERM, signal =>
+        {
+            signal.Cancel = args is ["peers", ..];
+            cancel.Cancel();
+        });
         var command = args.Length > 0 ? args[0] : "";
         if (command == "micro")
         {
@@ -74,6 +82,12 @@ internal static class Program
             relay.RoundTrip = TimeSpan.FromMilliseconds(int.Parse(millis, CultureInfo.InvariantCulture));
             Console.Out.WriteLine(relay.Address);
             await Task.Delay(Timeout.Infinite, cancel.Token).ConfigureAwait(ConfigureAwaitOptions.SuppressThrowing);
+            return 0;
+        }
+
+        if (args is ["library", var scale])
+        {
+            await LibraryCommand.RunAsync(int.Parse(scale, CultureInfo.InvariantCulture));
             return 0;
         }
 

@@ -51,7 +51,7 @@ internal sealed class HarnessProcess : IAsyncDisposable
     /// </summary>
     public static IReadOnlyDictionary<string, string> FastStart { get; } = new Dictionary<string, string>
     {
-        ["DOTNET_TC_QuickJit"] = "1",
+        ["DOTNET_TieredCompilation"] = "1",
         ["DOTNET_TieredPGO"] = "0",
         ["DOTNET_TC_CallCountThreshold"] = "FFFF",
     };
