@@ -132,10 +132,4 @@ if [ "$policy" != ignore ]; then
     export TESTBED_NODE_PROGRAM="$native/testbed-node"
   fi
 fi
-# A clone's harness is not precompiled. Commands that measure nothing start sooner if their code is optimised only when hot.
-case ${1-} in
-  list | systems | trend | check | report | get | set | cas | delete | scan)
-    export DOTNET_TC_QuickJit="${DOTNET_TC_QuickJit-1}"
-    ;;
-esac
 exec "$program" "$@"

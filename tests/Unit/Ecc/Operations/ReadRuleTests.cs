@@ -88,6 +88,29 @@ public sealed class ReadRuleTests
     }
 
     [Fact]
+    public void A_get_overwrites_an_earlier_value_only_if_that_was_borrowed()
+    {
+        var kept = Get(Version(1), borrows: false);
+        var borrowed = Get(Version(3), borrows: true);
+        Assert.Equal(ValueOf(Version(3)), borrowed.ToArray());
+
+        var shorter = Get(Version(2), borrows: true);
+        Get(Version(4), borrows: false);
+
+        Assert.Equal(ValueOf(Version(1)), kept.ToArray());
+        Assert.Equal(ValueOf(Version(2)), shorter.ToArray());
+        Assert.True(shorter.Span.Overlaps(borrowed.Span));
+
+        ReadOnlyMemory<byte> Get(EccVersion version, bool borrows)
+        {
+            var get = new ClientOperation(KvKind.Get, Key, default, 0, 1_000_000) { BorrowsValue = borrows };
+            _client.Submit(0, get, _output);
+            TakeFetches().ForEach(asked => Answer(asked.Node, asked.Fetch.OperationId, version, version));
+            return _output.Results[^1].Result.Value;
+        }
+    }
+
+    [Fact]
     public void A_scan_asks_another_node_at_once_for_one_that_is_recovering()
     {
         Submit(0, KvKind.Scan);

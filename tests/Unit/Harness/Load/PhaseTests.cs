@@ -42,6 +42,20 @@ public sealed class PhaseTests
     }
 
     [Fact]
+    public void A_closed_loop_reports_an_answer_by_its_next_tick_even_if_no_other_follows()
+    {
+        var bench = new Bench("c", Options);
+        bench.Client.Manual = true;
+        bench.Begin(bench.Generator.CreateClosedPhase(1_000_000_000));
+        bench.Clock.Nanos = 1_000;
+        bench.Client.EndOne();
+
+        bench.Pass(2_000_000);
+
+        Assert.Equal(1_000, Assert.Single(bench.Sink.Operations).EndNanos);
+    }
+
+    [Fact]
     public void The_load_phase_never_has_more_outstanding_than_allowed()
     {
         var bench = new Bench("a", Options);
