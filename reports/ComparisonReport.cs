@@ -96,8 +96,9 @@ public static class ComparisonReport
     public static string? Refusal(
         IReadOnlyList<string> baselineDirectories, IReadOnlyList<string> candidateDirectories, bool force)
     {
-        RunData[] baseline = [.. baselineDirectories.Select(RunData.Open)];
-        RunData[] candidate = [.. candidateDirectories.Select(RunData.Open)];
+        // Every table is read, so that a dry run finds a damaged file too.
+        RunData[] baseline = [.. baselineDirectories.Select(RunData.Load)];
+        RunData[] candidate = [.. candidateDirectories.Select(RunData.Load)];
         Comparability comparability = Comparability.Of(baseline, candidate);
         return Twice(baseline, candidate) is { } twice ? twice.Text
             : force || comparability.Refusals.Count == 0 ? null : RefuseFor(comparability).Text;

@@ -94,7 +94,7 @@ internal sealed class LoadEngine
     /// Does all pending work, unless another thread owns the engine and will do it. While the sink is full, the work is
     /// left for a later call.
     /// </summary>
-    public void Pump() => Pump(isCompletion: false);
+    public void Pump() => RunIfFree(isCompletion: false);
 
     /// <summary>Enqueues a slot whose request has completed. Thread-safe.</summary>
     public void Finished(LoadSlot slot)
@@ -112,7 +112,7 @@ internal sealed class LoadEngine
             head = seen;
         }
 
-        Pump(isCompletion: true);
+        RunIfFree(isCompletion: true);
     }
 
     /// <summary>Abandons all operations in flight. Their outcome is recorded as unknown.</summary>
@@ -231,7 +231,7 @@ internal sealed class LoadEngine
         _client.Submit(slot);
     }
 
-    private void Pump(bool isCompletion)
+    private void RunIfFree(bool isCompletion)
     {
         while (Volatile.Read(ref _owner) == 0 && Interlocked.CompareExchange(ref _owner, 1, 0) == 0)
         {

@@ -2,10 +2,10 @@
 # Times the commands whose length is not set by a duration or a budget, on a small input and on one a hundred times
 # larger. It prints seconds, CPU seconds and peak memory, including those of any nodes. It needs GNU time and Redis.
 #
-#   [HARNESS=PROGRAM] [PORT=24317] commands.sh
+#   HARNESS=PROGRAM [PORT=24317] commands.sh
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
-harness=$(realpath "$(command -v "${HARNESS:-harness}")")
+harness=$(realpath "$(command -v "${HARNESS:?name the harness to time}")")
 port=${PORT:-24317}
 work=$(mktemp -d)
 chmod 755 "$work"
@@ -15,8 +15,7 @@ trap '"$harness" cluster down >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 
 # measure NAME COMMAND...
 measure() {
-  # A comparison or a trend may be undecided, which has the exit code 3.
-  command time -q -o "$work/time" -f '%e %U %S %M' "${@:2}" >"$work/log" 2>&1 || [ $? = 3 ] || { tail "$work/log" >&2; exit 1; }
+  command time -o "$work/time" -f '%e %U %S %M' "${@:2}" >"$work/log" 2>&1 || { tail "$work/log" >&2; exit 1; }
   awk -v name="$1" '{ printf "%s\t%.1f\t%.1f\t%.0f\n", name, $1, $2 + $3, $4 / 1000 }' "$work/time" >>"$work/$scale.tsv"
 }
 

@@ -45,9 +45,9 @@ internal sealed class HarnessProcess : IAsyncDisposable
             ? built : Path.Combine(DirectoryPath, "node", "testbed-node");
 
     /// <summary>
-    /// The environment in which the harness starts sooner. No test judges a tail, and optimising all code at once would
-    /// cost each of hundreds of commands two seconds. Recompiling the methods that a light run calls only a few
-    /// thousand times would cost four more, so the threshold is the largest that the runtime accepts.
+    /// The environment in which the harness, and the .NET programs that it starts, compile the least. No test judges a
+    /// tail, and recompiling the methods that a light run calls only a few thousand times would cost each of hundreds
+    /// of commands four seconds. So the threshold is the largest that the runtime accepts.
     /// </summary>
     public static IReadOnlyDictionary<string, string> FastStart { get; } = new Dictionary<string, string>
     {
