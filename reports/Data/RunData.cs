@@ -65,7 +65,7 @@ public sealed record RunData
     {
         RunDirectory run = RunDirectory.Open(directory);
         Manifest manifest = run.ReadManifest();
-        IReadOnlyList<WindowRow> windows = Table(run.ReadWindows);
+        IReadOnlyList<WindowRow> windows = ReadTable(run.ReadWindows);
         IReadOnlyList<FaultRow> faults = run.ReadFaults();
         return new RunData
         {
@@ -73,18 +73,19 @@ public sealed record RunData
             Manifest = manifest,
             Summary = run.ReadSummary() ?? CutOff.Summary(manifest, windows, faults),
             Windows = windows,
-            Late = Table(() => CsvRows.Read<LateRow>(run.LatePath)),
-            Latencies = Table(run.ReadLatency),
+            Late = ReadTable(() => CsvRows.Read<LateRow>(run.LatePath)),
+            Latencies = ReadTable(run.ReadLatency),
             Faults = faults,
-            Nodes = Table(run.ReadNodes),
+            Nodes = ReadTable(run.ReadNodes),
             RoleRows = CsvRows.Read<RoleRow>(run.RolesPath),
-            Cpu = Table(() => CsvRows.Read<CpuRow>(run.CpuPath)),
+            Cpu = ReadTable(() => CsvRows.Read<CpuRow>(run.CpuPath)),
             Pauses = CsvRows.Read<PauseRow>(run.PausesPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
         };
 
-        IReadOnlyList<T> Table<T>(Func<IReadOnlyList<T>> read) => isDeferred ? new DeferredRows<T>(read) : read();
+        IReadOnlyList<T> ReadTable<T>(Func<IReadOnlyList<T>> read) =>
+            isDeferred ? new DeferredRows<T>(read) : read();
     }
 
     /// <summary>Builds the timeline of roles, from the samples of the nodes if the run recorded none.</summary>

@@ -252,6 +252,7 @@ public sealed class OperationTests
 
                 bench.Clock.Nanos += 10;
                 bench.Client.EndOne();
+                bench.Engine.Pump();
             }
 
             // A failed operation is followed by a pause.

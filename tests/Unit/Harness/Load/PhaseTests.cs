@@ -223,6 +223,7 @@ public sealed class PhaseTests
             bench.Client.EndOne();
         }
 
+        bench.Engine.Pump();
         var done = bench.Sink.Operations.Skip(before).ToList();
         Assert.Equal(done[0].EndNanos, done[1].StartNanos);
         Assert.Equal(done[1].EndNanos, done[2].IntendedNanos);
@@ -339,6 +340,7 @@ public sealed class PhaseTests
         bench.Begin(bench.Generator.CreateClosedPhase(1_000_000_000));
         Assert.Equal(4, bench.Client.Pending.Count);
         bench.Client.EndOne();
+        bench.Engine.Pump();
         Assert.True(bench.Sink.Entries[^1].Process >= 4, "an abandoned process is not used again");
     }
 }

@@ -165,6 +165,24 @@ public sealed class PageTests : IDisposable
         Assert.DoesNotContain("</b><p class=\"muted\">ECC", page, StringComparison.Ordinal);
     }
 
+    [Theory]
+    [InlineData("windows.csv")]
+    [InlineData("latency.csv")]
+    [InlineData("nodes.csv")]
+    public void The_dry_run_of_a_comparison_finds_a_damaged_table(string file)
+    {
+        RunData data = new FakeRun { Seconds = 6 }.Build();
+        RunDirectory run = RunDirectory.Create(directory, DateTimeOffset.UnixEpoch, "ecc", "b", "none");
+        run.Write(data.Manifest);
+        run.Write(data.Summary);
+        File.WriteAllText(Path.Combine(run.FullPath, file), "other,columns\n1,2\n");
+
+        ResultsException damage = Assert.Throws<ResultsException>(
+            () => ComparisonReport.Refusal([run.FullPath], [run.FullPath], force: false));
+
+        Assert.Contains(file, damage.Message, StringComparison.Ordinal);
+    }
+
     [Fact]
     public void Runs_of_different_durability_or_build_are_refused_unless_forced()
     {
