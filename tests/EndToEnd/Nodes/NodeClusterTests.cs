@@ -29,6 +29,9 @@ public sealed class NodeClusterTests : IDisposable
         {
             await using var client = NodeTests.Connect(strategy, addresses);
             await PutAllAsync(client, "first");
+
+            // Two nodes are enough for a put, so the third may still be joining the new cluster.
+            await CaughtUpAsync(strategy, addresses);
             for (var lost = 0; lost < 3; lost++)
             {
                 await nodes[lost].KillAsync();
