@@ -1,6 +1,5 @@
 using System.Globalization;
 using Docker.DotNet.Models;
-using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Stores;
@@ -38,23 +37,6 @@ internal sealed class ContainerAccess(string? publishedHost) : IDisposable
 
         var isDirect = chosen == "direct" || (chosen == "auto" && network.IsHere && engine.SharesKernel);
         return new(isDirect ? null : engine.PublishedHost.Trim('[', ']'));
-    }
-
-    /// <summary>
-    /// Refuses to publish a cluster without TLS beyond loopback. An external store's password does not suffice, because
-    /// its peer ports and its link proxy take none.
-    /// </summary>
-    public static void RequireLoopback(string host, ClusterOptions options)
-    {
-        if (EngineAddress.IsLoopback(host) || options.NodeAccess == "direct" || options.Certificates is not null)
-        {
-            return;
-        }
-
-        var withTls = options.System.BuiltIn is null ? "" : "add --tls, ";
-        throw new ClusterStartException($"a remote Docker engine would publish {options.System.Name} on all its interfaces; {withTls}"
-            + "run the harness on the engine's machine, or add --node-access direct if it can reach the containers' own "
-            + "addresses, which Docker 28 and later block by default");
     }
 
     /// <summary>Declares every host:port that this process connects to, before any container is created.</summary>

@@ -122,7 +122,6 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
         using var engine = await Engine.ConnectAsync(cancel);
         ContainerFaults.RequireLimits(engine.Info, options);
         LocalData.Require(engine, options, launch);
-        ContainerAccess.RequireLoopback(engine.PublishedHost, options);
         if (GivenImage is null)
         {
             NodeImage.RunnableIn(engine, Files);
@@ -142,7 +141,6 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             Directory.CreateDirectory(options.LogDirectory);
             var containers = _containers = new ClusterContainers(await Engine.ConnectAsync(cancel), options);
             ContainerFaults.RequireLimits(Engine.Info, options);
-            ContainerAccess.RequireLoopback(Engine.PublishedHost, options);
             if (Launcher.PullsImage)
             {
                 _pulledImage = await new ImagePull(GivenImage!, options.Progress).EnsureAsync(Engine, cancel);
@@ -156,6 +154,13 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
 
             LocalData.Require(Engine, options, launch, _network);
             _access = await ContainerAccess.OpenAsync(Engine, _network, options.NodeAccess);
+
+            // Runs are refused when they are planned. This also stops the trial nodes of doctor, which never have TLS.
+            if (_access.Publishes && !EngineAddress.IsLoopback(Engine.PublishedHost) && options.Certificates is null)
+            {
+                throw new ClusterStartException("a remote Docker engine would publish the nodes without TLS; run the harness on its machine");
+            }
+
             if (options.NodeAccess == "published" && !_access.Publishes)
             {
                 options.Warn("a container cannot reach ports published on its host's loopback; connecting directly instead");

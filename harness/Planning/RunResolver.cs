@@ -53,6 +53,7 @@ internal static class RunResolver
     {
         spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
+        run = WithTlsDefault(run);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         NetworkRules.Check(run.Store, run.Place);
@@ -109,6 +110,14 @@ internal static class RunResolver
         return run;
     }
 
+    /// <summary>Enables TLS where other workloads or other machines can reach the nodes.</summary>
+    private static RunRequest WithTlsDefault(RunRequest run)
+    {
+        var isExposed = run.Place.Kind == ClusterKind.Kubernetes || run.Place.PublishesBeyondLoopback;
+        var applies = isExposed && run.System.BuiltIn is not null && !run.Spec.IsExplicit(Flags.Tls);
+        return applies ? run.With(run.Spec.Derive(Flags.Tls, true)) : run;
+    }
+
     /// <summary>Fills in the defaults that must be known before the workload is read.</summary>
     private static RunRequest WithFailoverDefaults(RunRequest run)
     {
@@ -145,10 +154,6 @@ internal static class RunResolver
         Default(Flags.Rate, LoadShape.Of(failoverRate), run.Faults.Failovers > 0);
         Default(Flags.Rate, LoadShape.Max, workload.HasTransactions);
         Default(Flags.Clients, TransactionClients, workload.HasTransactions);
-
-        // Enable TLS by default where other workloads or other machines can reach the nodes.
-        var isPublished = run.Place is { NodeAccess: not "direct", Platform.PublishesBeyondLoopback: true };
-        Default(Flags.Tls, true, (isOnKubernetes || isPublished) && run.System.BuiltIn is not null);
         Default(Flags.Duration, LongestWatchNanos, run.Load.UntilInterrupted);
         Default(Flags.Duration, UpgradeNanos, run.Faults.UpgradeTo is not null);
         Default(Flags.NodeProgram, spec.Get(Flags.UpgradeFrom), spec.Has(Flags.UpgradeFrom));

@@ -158,6 +158,12 @@ internal static class RunRules
             Flags.Cluster);
         ThrowIf(kind == ClusterKind.Kubernetes && !system.Launcher.IsOneProgram,
             $"{name} needs several programs per node, which is not supported on Kubernetes; use --cluster docker", Flags.Cluster);
+
+        // An external store's password does not suffice, because its peer ports and its link proxy take none.
+        var withTls = spec.IsExplicit(Flags.Tls) && system.BuiltIn is not null ? "omit --tls=false, " : "";
+        ThrowIf(run.Place.PublishesBeyondLoopback && !run.Place.Tls,
+            $"a remote Docker engine would publish {name} on all its interfaces; {withTls}run the harness on the engine's machine, "
+            + "or add --node-access direct if it can reach the containers' own addresses", Flags.Cluster);
         if (system.BuiltIn is null)
         {
             ThrowIf(spec.IsMeant(Flags.BasePort),

@@ -199,6 +199,13 @@ internal static class DoctorCommand
                     $"{engine.Name} has {orphans.Count} orphaned clusters; remove them with: harness cluster prune"));
             }
 
+            // The trial node has no TLS, so it must not be published to other machines.
+            if (Engine.IsRemote)
+            {
+                return new(Severity.Info, $"{engine.Name} responds, and is on another machine; "
+                    + "test it with: harness run --system raft --cluster docker");
+            }
+
             if (!NodeImage.CanBeMadeFor(engine))
             {
                 return new(Severity.Info, $"{engine.Name} responds, but this machine cannot build an image for it; "

@@ -15,6 +15,9 @@ internal sealed class Placement(RunSpec spec, StoreSetup store, HostOs os, Func<
     /// <summary>The container platform, if <see cref="Kind"/> is Docker or Kubernetes.</summary>
     public IPlatform? Platform { get; } = platforms(spec.Get(Flags.Cluster));
 
+    /// <summary>True if the nodes' ports would be open to other machines.</summary>
+    public bool PublishesBeyondLoopback => NodeAccess != "direct" && Platform is { PublishesBeyondLoopback: true };
+
     /// <summary>The running containers that the user named, or null.</summary>
     public ContainerChoice? Containers => ContainersIn(spec);
 

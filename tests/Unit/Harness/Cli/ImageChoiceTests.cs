@@ -106,18 +106,18 @@ public sealed class ImageChoiceTests : IDisposable
     }
 
     [Theory]
-    [InlineData("postgres")]
-    [InlineData("etcd --node-image mine")]
-    [InlineData("raft")]
-    public async Task A_remote_engine_publishes_nothing_without_TLS(string options)
+    [InlineData("postgres", "--node-access", "auto")]
+    [InlineData("etcd", "--node-image", "mine")]
+    [InlineData("raft", "--tls", "false")]
+    public void A_run_that_a_remote_engine_would_publish_without_TLS_is_refused(string store, string flag, string value)
     {
-        await _cli.Run($"run --cluster docker --system {options}".Split(' '));
-        var cluster = _cli.Captured!.Plan().ForCluster();
+        var spec = new RunSpec(StoreSpec.Named(store)).WithOption("--cluster", "docker").WithOption(flag, value);
+        var remote = RunContext.None with { Platforms = _ => new RemotePlatform() };
 
-        ContainerAccess.RequireLoopback("127.0.0.1", cluster);
-        ContainerAccess.RequireLoopback("elsewhere", cluster with { NodeAccess = "direct" });
-        ContainerAccess.RequireLoopback("elsewhere", cluster with { Certificates = "tls" });
-        Assert.Throws<ClusterStartException>(() => ContainerAccess.RequireLoopback("elsewhere", cluster));
+        var refusal = Assert.Throws<UsageException>(() => RunResolver.Resolve(spec, remote));
+
+        Assert.StartsWith($"a remote Docker engine would publish {store} ", refusal.Message, StringComparison.Ordinal);
+        Assert.False(RunResolver.Resolve(spec.WithOption("--node-access", "direct"), remote).Place.Tls);
     }
 
     [Theory]
