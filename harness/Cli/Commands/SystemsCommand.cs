@@ -22,13 +22,18 @@ internal static class SystemsCommand
         return command.Does(async (_, cancel) =>
         {
             var table = new ScreenTable("system", "what it is", "promises", "durability", "installed");
-            foreach (var name in Forms.StoreNames)
+            SystemDescription[] systems = [.. Forms.StoreNames.Select(KnownSystems.Of)];
+            var standings = new string[systems.Length];
+
+            // Most of the time goes to starting each installed store's program for its version.
+            await Parallel.ForAsync(0, systems.Length, cancel, async (index, token) =>
+                standings[index] = await StandingAsync(systems[index], token));
+            foreach (var (system, standing) in systems.Zip(standings))
             {
-                var system = KnownSystems.Of(name);
                 table.Add(
-                    name, system.Kind, PromiseText.Of(system.Facts.Promises),
+                    system.Name, system.Kind, PromiseText.Of(system.Facts.Promises),
                     string.Join(", ", system.DurabilityLevels.Select(level => level.Word())),
-                    await StandingAsync(system, cancel));
+                    standing);
             }
 
             table.Write(context.Out, context.Width);
