@@ -1,11 +1,12 @@
 #!/usr/bin/env bash
-# Times the commands whose length is not set by a duration or a budget, on a small input and on one a hundred times
-# larger. It prints seconds, CPU seconds and peak memory, including those of any nodes. It needs GNU time and Redis.
+# Times the commands on a small input and on one a hundred times larger. It prints seconds, CPU seconds and peak memory,
+# including those of any nodes. It needs GNU time and Redis.
 #
-#   HARNESS=PROGRAM [PORT=24317] commands.sh
+#   HARNESS=PROGRAM TESTBED_NODE_PROGRAM=PROGRAM [PORT=24317] commands.sh
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 harness=$(realpath "$(command -v "${HARNESS:?name the harness to time}")")
+node=${TESTBED_NODE_PROGRAM:?name the node program}
 port=${PORT:-24317}
 work=$(mktemp -d)
 chmod 755 "$work"
@@ -13,9 +14,11 @@ cd "$work"
 export XDG_STATE_HOME=$work TESTBED_RESULTS=runs
 trap '"$harness" cluster down >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 
-# measure NAME COMMAND...
+# [also=EXIT-CODE] measure NAME COMMAND...
 measure() {
-  command time -o "$work/time" -f '%e %U %S %M' "${@:2}" >"$work/log" 2>&1 || { tail "$work/log" >&2; exit 1; }
+  local status=0
+  command time -q -o "$work/time" -f '%e %U %S %M' "${@:2}" >"$work/log" 2>&1 || status=$?
+  [[ $status = 0 || $status = "${also-}" ]] || { tail "$work/log" >&2; exit 1; }
   awk -v name="$1" '{ printf "%s\t%.1f\t%.1f\t%.0f\n", name, $1, $2 + $3, $4 / 1000 }' "$work/time" >>"$work/$scale.tsv"
 }
 
@@ -50,10 +53,18 @@ measure_files() {
 }
 
 measure_stores() {
+  local text
   "$harness" cluster up --system raft --nodes 3 --base-port "$port" >/dev/null
   head -c $((100000 * scale)) /dev/urandom >value
   measure "set, 100 kB" "$harness" set zebra --file value
   measure "get, 100 kB" "$harness" get zebra
+  measure "delete, 100 kB" "$harness" delete zebra
+  text=$(printf "%0$((1000 * scale))d" 0)
+  "$harness" set zebra "$text" >/dev/null
+  measure "cas, 1 kB" "$harness" cas zebra "$text" "$text"
+  "$harness" load --system raft --cluster attach --nodes "127.0.0.1:$port,127.0.0.1:$((port + 1)),127.0.0.1:$((port + 2))" \
+    --data-set users --records $((100 * scale)) >/dev/null
+  measure "scan, 100 records" "$harness" scan --limit $((100 * scale))
   "$harness" cluster down >/dev/null
   "$harness" cluster up --system redis --nodes 1 --base-port "$port" >/dev/null
   measure "load, 2,000 records" "$harness" load --system redis --cluster attach --nodes "127.0.0.1:$port" \
@@ -61,11 +72,33 @@ measure_stores() {
   "$harness" cluster down >/dev/null
 }
 
+# A budget or a duration sets the least time that these commands take. The rest depends on the number of records.
+measure_searches() {
+  local -x TESTBED_RESULTS=searches
+  local store=(--system raft --nodes 3 --records $((200 * scale)) --max-lag 5s)
+  local short=(--warmup 0s --duration 1s)
+  measure "failover, 200 records" "$harness" failover "${store[@]}" --failovers 1 --warmup 0s
+  also=1 measure "run that misses a limit" "$harness" run "${store[@]}" --warmup 0s --duration 3s --kill 1 --limit "read-p99 < 1us"
+  measure "shrink of that run" "$harness" shrink latest --tries 1
+  also=4 measure "hunt for 10 s" "$harness" hunt "${store[@]:0:6}" --budget 10s
+  also=3 measure "find-rate, runs of 1 s" "$harness" find-rate "${store[@]}" "${short[@]}" --limit "read-p99 < 50ms"
+  also=3 measure "gate for 20 s" "$harness" gate "${store[@]}" --baseline "$node" --candidate "$node" --budget 20s --soak 0s
+}
+
+measure_without_input() {
+  measure systems "$harness" systems
+  measure doctor "$harness" doctor
+  measure "doctor --system raft" "$harness" doctor --system raft
+  measure "image --file" "$harness" image --file image.tar
+}
+
 for scale in 1 100; do
   mkdir "$work/$scale"
   cd "$work/$scale"
   measure_files
   measure_stores
+  measure_searches
+  [ "$scale" = 100 ] || measure_without_input
 done
 {
   printf '%s\t' "command, small input" s "CPU s" MB "100 times: s" "CPU s"
