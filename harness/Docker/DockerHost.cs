@@ -155,10 +155,10 @@ internal sealed class DockerHost(ClusterOptions options) : INodeHost
             LocalData.Require(Engine, options, launch, _network);
             _access = await ContainerAccess.OpenAsync(Engine, _network, options.NodeAccess);
 
-            // Runs are refused when they are planned. This also stops the trial nodes of doctor, which never have TLS.
+            // Planning refuses this with advice. The guard is for any cluster that starts without a plan.
             if (_access.Publishes && !EngineAddress.IsLoopback(Engine.PublishedHost) && options.Certificates is null)
             {
-                throw new ClusterStartException("a remote Docker engine would publish the nodes without TLS; run the harness on its machine");
+                throw new ClusterStartException("a remote Docker engine would publish the nodes without TLS");
             }
 
             if (options.NodeAccess == "published" && !_access.Publishes)

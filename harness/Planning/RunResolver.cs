@@ -53,7 +53,6 @@ internal static class RunResolver
     {
         spec = ConnectionResolver.Resolve(spec, context.DirectoryPath);
         var run = ResolveCluster(ThresholdFile.Load(spec, context.DirectoryPath), context);
-        run = WithTlsDefault(run);
         RunRules.CheckUpgrade(run);
         RunRules.CheckPlace(run);
         NetworkRules.Check(run.Store, run.Place);
@@ -107,7 +106,7 @@ internal static class RunResolver
 
         var run = new RunRequest(spec, context);
         RunRules.CheckCluster(run);
-        return run;
+        return WithTlsDefault(run);
     }
 
     /// <summary>Enables TLS where other workloads or other machines can reach the nodes.</summary>

@@ -6,12 +6,12 @@
 set -euo pipefail
 here=$(cd "$(dirname "$0")" && pwd)
 harness=$(realpath "$(command -v "${HARNESS:?name the harness to time}")")
-node=${TESTBED_NODE_PROGRAM:?name the node program}
+node=$(realpath "${TESTBED_NODE_PROGRAM:?name the node program}")
 port=${PORT:-24317}
 work=$(mktemp -d)
 chmod 755 "$work"
 cd "$work"
-export XDG_STATE_HOME=$work TESTBED_RESULTS=runs
+export XDG_STATE_HOME=$work TESTBED_RESULTS=runs TESTBED_NODE_PROGRAM=$node
 trap '"$harness" cluster down >/dev/null 2>&1 || true; rm -rf "$work"' EXIT
 
 # [also=EXIT-CODE] measure NAME COMMAND...

@@ -203,7 +203,7 @@ internal static class DoctorCommand
             if (Engine.IsRemote)
             {
                 return new(Severity.Info, $"{engine.Name} responds, and is on another machine; "
-                    + "test it with: harness run --system raft --cluster docker");
+                    + "test it with: harness doctor --system raft --cluster docker");
             }
 
             if (!NodeImage.CanBeMadeFor(engine))

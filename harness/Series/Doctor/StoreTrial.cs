@@ -24,6 +24,7 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     private TrialStep _step;
     private int? _node;
     private string? _crash;
+    private string? _certificates;
     private bool _hasPassed;
 
     public StoreLimits Limits { get; } = new();
@@ -48,8 +49,11 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
     public async Task<bool> RunAsync()
     {
         var directory = Directory.CreateTempSubdirectory("testbed-doctor-").FullName;
+        using var ownCertificates = Run.Place.Tls ? new CertificateDirectory() : null;
+        _certificates = Run.Place.Certificates ?? ownCertificates?.Path;
         var options = Run.ForCluster() with
         {
+            Certificates = _certificates,
             LogDirectory = Path.Combine(directory, "logs"), DataDirectory = Path.Combine(directory, "data"),
             Owner = "doctor", Warn = text => _crash ??= text,
             Progress = text => Say(Severity.Info, text),
@@ -162,8 +166,8 @@ internal sealed class StoreTrial(RunRequest request, Action<Diagnosis> report, C
         void Tell(Severity severity, string text) => report(new(severity, text) { Step = TrialStep.CleanUp });
     }
 
-    private IKvClient Connect(ICluster cluster) =>
-        Store.Client.Connect(Run.ForClient(cluster), Run.Store.Settings, cluster.FurtherAddresses);
+    private IKvClient Connect(ICluster cluster) => Store.Client.Connect(
+        Run.ForClient(cluster) with { Certificates = _certificates }, Run.Store.Settings, cluster.FurtherAddresses);
 
     private async Task CheckProgramsAsync()
     {

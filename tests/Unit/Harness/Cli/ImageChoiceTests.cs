@@ -2,7 +2,6 @@ using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
-using Testbed.Harness.Docker;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores.External;
 
@@ -129,10 +128,10 @@ public sealed class ImageChoiceTests : IDisposable
     {
         var spec = new RunSpec(StoreSpec.Named(store)).WithOption("--cluster", "docker")
             .WithOption("--node-access", access);
+        var remote = RunContext.None with { Platforms = _ => new RemotePlatform() };
 
-        var run = RunResolver.Resolve(spec, RunContext.None with { Platforms = _ => new RemotePlatform() });
-
-        Assert.Equal(hasTls, run.Place.Tls);
+        Assert.Equal(hasTls, RunResolver.Resolve(spec, remote).Place.Tls);
+        Assert.Equal(hasTls, RunResolver.ResolveCluster(spec, remote).Place.Tls);
     }
 
     [Theory]
