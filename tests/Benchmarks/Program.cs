@@ -131,7 +131,8 @@ internal static class Program
         }
         catch (OperationCanceledException)
         {
-            await Console.Error.WriteLineAsync($"{command}: interrupted, or not done within {limit}");
+            var orLate = limit == Timeout.InfiniteTimeSpan ? "" : $", or not done within {limit}";
+            await Console.Error.WriteLineAsync($"{command}: interrupted{orLate}");
             return 130;
         }
         catch (Exception e) when (e is ClusterStartException or NodeControlException or TimeoutException
