@@ -45,7 +45,7 @@ public enum GateDoubt
 /// <summary>The decision to run another round or to end the series.</summary>
 /// <param name="Next">The kind of the next round, or null if the series is over.</param>
 /// <param name="Verdict">The verdict of a finished gate. Null for a comparison, which has one for each metric.</param>
-public sealed record Decision(RoundKind? Next, GateVerdict? Verdict = null, GateDoubt? Doubt = null)
+public sealed record Decision(string? Next, GateVerdict? Verdict = null, GateDoubt? Doubt = null)
 {
     /// <summary>
     /// True if the next round must be completed even after the budget. Any other round may then be abandoned, and is

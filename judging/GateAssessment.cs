@@ -34,14 +34,11 @@ public sealed class GateAssessment
     /// </summary>
     private const double UsefulMargins = 2.5;
 
-    /// <summary>Elections take a random time, so a single pair can hide a failover that takes twice as long.</summary>
-    private const int EarlyLeaderKills = 2;
-
     /// <summary>
-    /// The leader is killed early only if there is time for this many main rounds. The kill takes as long as several,
-    /// and must not displace those that a pass requires.
+    /// A long round comes early only if there is time for this many main rounds. It takes as long as several, and must
+    /// not displace those that a pass requires.
     /// </summary>
-    private const int RoundsLeftForEarlyKill = 3 * SeriesJudge.MinGateRounds;
+    private const int RoundsLeftForEarlyRound = 3 * SeriesJudge.MinGateRounds;
 
     private readonly SeriesState state;
     private readonly PairedSamples samples;
@@ -62,7 +59,7 @@ public sealed class GateAssessment
     /// <summary>True if the least noisy metric rules out a regression, which every pass requires.</summary>
     private bool IsPrecise => outcomes is [{ RulesOutRegression: true }, ..];
 
-    private RoundKind SteadiestRound => outcomes is [var first, ..] ? first.Metric.Round : RoundKind.Main;
+    private string SteadiestRound => outcomes is [var first, ..] ? first.Metric.Round : RoundShare.Main;
 
     /// <summary>Compares the metrics that determine a gate's verdict.</summary>
     public static IReadOnlyList<MetricOutcome> Compare(IReadOnlyList<PairedMetric> metrics, ComparisonRules rules) =>
@@ -92,14 +89,7 @@ public sealed class GateAssessment
 
     internal Urgency UrgencyOf(RoundShare share)
     {
-        if (share.Kind == RoundKind.Leak)
-        {
-            return UrgencyOfLeakRound(share);
-        }
-
-        bool isMain = share.Kind == RoundKind.Main;
-        bool isLong = share.Kind is RoundKind.Soak or RoundKind.LeaderKill;
-        if (share.Done == 0 && !isLong)
+        if (share is { Done: 0, IsLong: false, IsOnDemand: false })
         {
             return Urgency.FirstRound;
         }
@@ -119,17 +109,22 @@ public sealed class GateAssessment
             return share.Done < LeakEstimate.MinPairs && !outcomes.Any(MayBeWorse) ? Urgency.LongRound : Urgency.Doubt;
         }
 
-        if (isLong)
+        if (share.IsOnDemand)
+        {
+            return UrgencyOfLeakRound(share);
+        }
+
+        if (share.IsLong)
         {
             return UrgencyOfLongRound(share);
         }
 
         if (share.Done < SeriesJudge.MinGateRounds)
         {
-            return isMain ? Urgency.FewMainRounds : Urgency.FewPairs;
+            return share.IsMain ? Urgency.FewMainRounds : Urgency.FewPairs;
         }
 
-        bool needsPrecision = (!IsPrecise && share.Kind == SteadiestRound) || (isMain && own.Any(IsTooWide));
+        bool needsPrecision = (!IsPrecise && share.Kind == SteadiestRound) || (share.IsMain && own.Any(IsTooWide));
         bool mayBeWorse = open.Length > 0 || own.Any(MayBeWorse) || own.Any(IsUnconfirmed);
         if (mayBeWorse || needsPrecision || DiscardsOf(share) == FailState.Open)
         {
@@ -157,7 +152,7 @@ public sealed class GateAssessment
         // A round that made too few writes to count is not repeated.
         if (!samples.Checks.Any(check => check.NeedsLeakRound && check.Magnified.Count == share.Done))
         {
-            return Urgency.None;
+            return DiscardsOf(share) == FailState.Open ? Urgency.Doubt : Urgency.None;
         }
 
         if (share.Done > 0)
@@ -171,8 +166,8 @@ public sealed class GateAssessment
     private Urgency UrgencyOfLongRound(RoundShare share)
     {
         RoundShare main = state.Main;
-        bool hasTime = main.Done > 0 && state.SecondsLeft > RoundsLeftForEarlyKill * main.Seconds / main.Done;
-        if (share.Kind == RoundKind.LeaderKill && share.Done < EarlyLeaderKills && hasTime)
+        bool hasTime = main.Done > 0 && state.SecondsLeft > RoundsLeftForEarlyRound * main.Seconds / main.Done;
+        if (share.Done < share.Early && hasTime)
         {
             return Urgency.FirstRound;
         }
@@ -199,7 +194,7 @@ public sealed class GateAssessment
         }
 
         // A suspicion that came to nothing may have taken the time of other kinds of rounds.
-        bool lacksKind = state.Rounds.Any(share => share is { Done: 0, Kind: not RoundKind.Leak });
+        bool lacksKind = state.Rounds.Any(share => share is { Done: 0, IsOnDemand: false });
         if (state.MainRounds < SeriesJudge.MinGateRounds || lacksKind)
         {
             return GateDoubt.TooFewRounds;
@@ -251,7 +246,7 @@ public sealed class GateAssessment
         EventCount blamed = BlameDiscards(samples.Discarded.Where(pair => pair.Round == share.Kind));
 
         // Only main rounds are numerous enough to show that a single discard was chance.
-        bool isExcused = share.Kind != RoundKind.Main && blamed.CandidateOnly == 1;
+        bool isExcused = !share.IsMain && blamed.CandidateOnly == 1;
         return isExcused ? FailState.Kept : (blamed with { Pairs = blamed.Pairs + share.Done }).State;
     }
 

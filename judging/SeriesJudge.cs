@@ -6,23 +6,13 @@ public static class SeriesJudge
     /// <summary>The minimum number of main rounds for a pass: two ABBA sequences.</summary>
     public const int MinGateRounds = 4;
 
-    /// <summary>The number of kill rounds that a comparison runs before its second main round.</summary>
-    public const int MinKillRounds = 4;
+    /// <summary>Returns a comparison's next round, or none if it is over.</summary>
+    public static Decision DecideComparison(SeriesState state) =>
+        MostUrgent(state, share => ComparisonUrgency(state, share)) ?? new Decision(Next: null);
 
-    /// <summary>
-    /// The minimum number of main rounds in a comparison. Fewer can agree by chance and give a misleadingly narrow
-    /// interval.
-    /// </summary>
-    private const int MinComparisonRounds = 6;
-
-    /// <summary>Returns the next round or the verdict. All tests stay valid when repeated after every round.</summary>
-    public static Decision Decide(SeriesState state)
+    /// <summary>Returns a gate's next round or verdict. All tests stay valid when repeated after every round.</summary>
+    public static Decision DecideGate(SeriesState state)
     {
-        if (!state.Rules.IsGate)
-        {
-            return MostUrgent(state, share => ComparisonUrgency(state, share)) ?? new Decision(Next: null);
-        }
-
         GateAssessment gate = new(state);
         if (gate.HasRegression)
         {
@@ -50,13 +40,11 @@ public static class SeriesJudge
         return wanted.FirstOrDefault();
     }
 
-    // The leader's kill may come after the budget, and two more pairs are needed to excuse one unlucky election.
-    private static bool IgnoresBudget(RoundShare share) =>
-        share.Done < share.Required || share is { Kind: RoundKind.LeaderKill, Done: < PairedComparison.MinPairs };
+    private static bool IgnoresBudget(RoundShare share) => share.Done < Math.Max(share.Required, share.Unbudgeted);
 
     private static bool Fits(RoundShare share, double secondsLeft)
     {
-        bool mayOverrun = share.Done == 0 || share.Kind == RoundKind.Soak;
+        bool mayOverrun = share.Done == 0 || share.MayOverrun;
         return IgnoresBudget(share) || secondsLeft > (mayOverrun ? 0 : share.Seconds / share.Done);
     }
 
@@ -64,27 +52,25 @@ public static class SeriesJudge
     {
         if (state.MainRounds == 0)
         {
-            return share.Kind == RoundKind.Main ? Urgency.FirstRound : Urgency.None;
+            return share.IsMain ? Urgency.FirstRound : Urgency.None;
         }
 
-        // An overview needs all its rows alike, so a short budget must not go to the kills alone.
-        if (share is { Kind: RoundKind.Kill, Done: < MinKillRounds } && !state.Rules.IsOverview)
+        if (share.Done < share.Early)
         {
-            return Urgency.FewKillRounds;
+            return Urgency.Early;
         }
 
         bool hasOpenCheck = state.Candidates.SelectMany(samples => samples.Checks)
             .Any(check => check.Round == share.Kind && check.State == FailState.Open);
         if (hasOpenCheck || share.Done < Math.Max(share.Planned, share.Required))
         {
-            return share.Kind == RoundKind.Soak ? Urgency.LongRound : Urgency.Precision;
+            return share.IsLong ? Urgency.LongRound : Urgency.Precision;
         }
 
         IEnumerable<MetricOutcome> outcomes = state.Candidates
             .SelectMany(samples => PairedComparison.Compare(samples.Metrics, state.Rules))
             .Where(outcome => outcome.Metric.Round == share.Kind);
-        bool hasFew = share is { Kind: RoundKind.Main, Done: < MinComparisonRounds };
-        return hasFew || outcomes.Any(NeedsPairs) ? Urgency.Precision : Urgency.None;
+        return outcomes.Any(NeedsPairs) ? Urgency.Precision : Urgency.None;
     }
 
     private static bool NeedsPairs(MetricOutcome outcome) =>

@@ -20,8 +20,8 @@ internal enum Urgency
     /// <summary>There are too few main rounds for a pass.</summary>
     FewMainRounds,
 
-    /// <summary>A comparison has too few kill rounds for a verdict on the failover.</summary>
-    FewKillRounds,
+    /// <summary>A comparison has not made the rounds that come early.</summary>
+    Early,
 
     /// <summary>This kind of round has not been tried yet.</summary>
     FirstRound,

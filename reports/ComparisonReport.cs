@@ -43,9 +43,25 @@ public sealed record ComparisonResult
     public string ShortTextFor(int width) => Short is null ? TextFor(width) : PlainWriter.Write(Short, width);
 }
 
-/// <summary>Compares runs from their directories alone.</summary>
+/// <summary>Reports a comparison: of finished runs, of two sides, of a list of workloads, or of a sweep.</summary>
 public static class ComparisonReport
 {
+    /// <summary>Writes the report on a plan's runs. Returns null if there are no runs to compare.</summary>
+    /// <param name="painter">Renders the PNG files, or null to skip them.</param>
+    public static ComparisonResult? Write(
+        ComparisonPlan plan, IReadOnlyList<ComparedRun> runs, string outDirectory, ComparisonRules rules,
+        ChartPainter? painter = null)
+    {
+        ComparisonModel model = new(plan, runs, rules);
+        return model.Runs.Count == 0 || (plan.Axes.Count == 0 && model.Pairs.Count == 0) ? null
+            : ResultsException.Guard(outDirectory, () => ComparisonFiles.Write(model, outDirectory, painter));
+    }
+
+    /// <summary>Writes the report of a finished sweep again. Returns null if the directory holds no sweep.</summary>
+    public static ComparisonResult? Rewrite(string directory, ChartPainter? painter) =>
+        SavedSweep.Read(directory) is { } saved
+            ? Write(saved.Plan, saved.Runs, directory, new ComparisonRules(), painter) : null;
+
     /// <summary>
     /// Compares run directories in pairs: the first baseline with the first candidate, and so on. Runs that differ in
     /// durability, node build or workload are refused unless forced, and every output notes a forced comparison. If
@@ -70,17 +86,8 @@ public static class ComparisonReport
             return twice;
         }
 
-        bool isSweep = SweepReport.Sizes(baseline, candidate).Count > 0;
-        if (isSweep && rules?.FailOn.Count > 0)
-        {
-            return Refuse("not compared: --fail-on needs runs with a single value size, but these have "
-                + "several");
-        }
-
-        ComparisonResult result = ResultsException.Guard(outDirectory, () =>
-            isSweep
-                ? SweepReport.OfSizes(baseline, candidate, outDirectory, force, painter)
-                : Write(baseline, candidate, outDirectory, force, rules, painter));
+        ComparisonResult result = ResultsException.Guard(
+            outDirectory, () => Write(baseline, candidate, outDirectory, force, rules, painter));
         return result.Refused ? result
             : result with { Runs = [.. baseline.Concat(candidate).Select(r => r.Summary)] };
 
@@ -113,40 +120,21 @@ public static class ComparisonReport
             return Refuse("nothing to compare: each side needs at least one run");
         }
 
-        ComparisonModel model = new(baseline, candidate, rules ?? new ComparisonRules());
-        if (model.Comparability.Refusals.Count > 0 && !force)
+        rules ??= new ComparisonRules();
+        ComparisonModel? sweep = ComparisonModel.OfSizes(baseline, candidate);
+        if (sweep is not null && rules.FailOn.Count > 0)
         {
-            return RefuseFor(model.Comparability);
+            return Refuse("not compared: --fail-on needs runs with a single value size, but these have several");
         }
 
-        if (model.Pairs < 2 || LoadFigure.Of(CurveLabels.Of(model.Sides)) is not { HasSeveralLoads: true } curves)
-        {
-            return Write(model, outDirectory, painter);
-        }
-
-        ComparisonResult result = Write(model, outDirectory, painter, new ChartBlock(curves.Draw()));
-        return result with { Files = [.. result.Files, curves.WriteCsv(outDirectory)] };
-    }
-
-    internal static ComparisonResult Write(
-        ComparisonModel model, string outDirectory, ChartPainter? painter, params Block[] first)
-    {
-        Document document = ComparisonDocument.Of(model);
-        document = document with { Blocks = [.. first, .. document.Blocks] };
-        ComparisonResult result = new(document, outDirectory, "compare", painter);
-        string csv = Path.Combine(outDirectory, "compare.csv");
-        CsvRows.Write(csv, ComparisonDocument.Rows(model));
-        return result with
-        {
-            Files = [.. result.Files, csv,
-            Document.WriteFile(outDirectory, "compare.md", MarkdownWriter.Write(document))],
-            Fails = [.. model.Fails.Select(f => f.State)],
-            Short = model.Outcomes.Count > 0 ? ShortComparison.Of(model, document) : null,
-        };
+        ComparisonModel model = sweep ?? ComparisonModel.Of(new PairedRuns(baseline, candidate, rules));
+        Comparability comparability = model.OnlyPair?.Comparability ?? Comparability.Of(baseline, candidate);
+        return comparability.Refusals.Count > 0 && !force ? RefuseFor(comparability)
+            : ComparisonFiles.Write(model, outDirectory, painter);
     }
 
     /// <summary>Creates a result that explains why the runs are not comparable.</summary>
-    internal static ComparisonResult RefuseFor(Comparability comparability) =>
+    private static ComparisonResult RefuseFor(Comparability comparability) =>
         Refuse("not compared: " + string.Join("; ", comparability.Refusals)
             + ". That would distort the results. Use --force to compare anyway.");
 

@@ -44,16 +44,16 @@ public static class CurveReport
     private static Document DocumentOf(LoadFigure figure, (string Label, Findings Run)[] labelled)
     {
         Findings[] runs = [.. labelled.Select(each => each.Run)];
-        (string Word, Look? Look)? spoiled = ComparisonModel.Spoiled([], runs);
-        string conditions = SweepText.Conditions(runs);
-        return new Document(figure.Title, $"{figure.Title}, {Units.Count(runs.Length, "run")}: {SweepText.Verdicts(runs)}")
+        (string Word, Look? Look)? spoiled = CompareText.Spoiled([], runs);
+        string conditions = Conditions.Of(runs);
+        return new Document(figure.Title, $"{figure.Title}, {Units.Count(runs.Length, "run")}: {CompareText.Verdicts(runs)}")
         {
             Subtitle = conditions, Word = spoiled?.Word ?? "MEASURED", Look = spoiled?.Look,
             NeedsWord = spoiled is not null,
             Remarks = [.. NoiseText.Cautions(runs.Select(run => run.Run.Summary))],
             Blocks =
             [
-                new Paragraphs([conditions.Replace(" · ", "; ", StringComparison.Ordinal)]) { In = Media.Brief },
+                new Paragraphs([conditions]) { In = Media.Brief },
                 new ChartBlock(figure.Draw()) { HasTitle = false },
                 new Section("Points", figure.PointTable(),
                     new Paragraphs([.. Cautions(figure, runs).Distinct().Select(why => $"caution: {why}")], ParagraphStyle.Notes)),

@@ -23,7 +23,7 @@ public static class GateReport
         Directory.CreateDirectory(directory);
         if (gate.Series.Model is { } model)
         {
-            ComparisonReport.Write(model, directory, painter: null);
+            ComparisonFiles.Write(ComparisonModel.Of(model), directory, painter: null);
             GateDocument.Page(gate, model).WritePage(directory, painter);
             CsvRows.Write(Path.Combine(directory, "rounds.csv"), GateRounds.Rows(gate.Series));
         }

@@ -6,7 +6,7 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options;
-using Testbed.Judging;
+using Testbed.Reports;
 
 namespace Testbed.Harness.Planning;
 
@@ -54,7 +54,7 @@ internal sealed record RunContext(string DirectoryPath, string ResultsRoot, ulon
     public bool IgnoresFileLength { get; init; }
 
     /// <summary>The kind of comparison or gate round that the run belongs to.</summary>
-    public RoundKind Round { get; init; }
+    public RoundKind Round { get; init; } = RoundKinds.Main;
 
     /// <summary>The clock of a time-sliced run, or null if the run does not alternate with other runs.</summary>
     public SliceClock? Slices { get; init; }

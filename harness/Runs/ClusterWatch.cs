@@ -11,7 +11,7 @@ using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Injectors;
-using Testbed.Judging;
+using Testbed.Reports;
 using Testbed.Operations;
 using Testbed.Results;
 
@@ -70,8 +70,7 @@ internal sealed class ClusterWatch : IDisposable
             NameOf = run.Store.NameOf,
 
             // A gate needs the phase "recovered" to judge a build that stays slow after a node's return.
-            Goodput = run.Context.Round == RoundKind.Main
-                ? new SteadyGoodput(run.Load.Shape, run.Load.WarmupNanos) : null,
+            Goodput = run.Context.Round.IsMain ? new SteadyGoodput(run.Load.Shape, run.Load.WarmupNanos) : null,
         };
         _budget = run.System.BuiltIn is not { } builtIn ? null
             : new BudgetWatch(run.Store, builtIn, () => cluster.LastStatuses, () => Tracker.Records);
@@ -208,7 +207,8 @@ internal sealed class ClusterWatch : IDisposable
         }
 
         // A gate reads CPU time and memory from the second after a recovery, however late that comes.
-        if (_run.Context.Round == RoundKind.Kill && _waiter is null && Tracker.Phase == PhaseNames.Recovered)
+        if (_run.Context.Round.Checks == CheckScope.FollowerKill && _waiter is null
+            && Tracker.Phase == PhaseNames.Recovered)
         {
             return SamplePace.Frequent;
         }
@@ -223,7 +223,7 @@ internal sealed class ClusterWatch : IDisposable
             && (roles.ClaimantsAt(long.MaxValue).Count == 0 || roles.RivalsAt(long.MaxValue).Count > 0);
         var interval = SamplePace.At(
             measuredNanos - HeldNanos, _run.Schedule, isStarting || isCatchingUp || isElecting);
-        return _run.Context.Round == RoundKind.Soak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
+        return _run.Context.Round.Load.IsSoak && interval > SamplePace.OfSoak ? SamplePace.OfSoak : interval;
     }
 
     /// <summary>

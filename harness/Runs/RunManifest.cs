@@ -45,7 +45,7 @@ internal static class RunManifest
             Workload = workload.Name,
             WorkloadProperties = workload.Properties.ToDictionary(p => p.Key, p => p.Value),
             Seed = run.Seed,
-            Round = run.Context.Round,
+            Round = run.Context.Round.IsMain ? null : run.Context.Round.Name,
             OfferedRate = run.Load.Shape.Mean,
             Stages = run.Load.Shape.Stages,
             StoreCommit = run.System.BuiltIn is not null ? null

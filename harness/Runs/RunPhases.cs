@@ -388,7 +388,7 @@ internal sealed class RunPhases(
             .WatchAsync(running, end);
         var held = EndHeldLoadAsync(faults, running, end);
         var measuring = EndMeasuringAsync(running);
-        var data = _footprint.WatchDataAsync(running, run.Context.Round, run.Load.DurationNanos);
+        var data = _footprint.WatchDataAsync(running, run.Context.Round.Load.IsSoak, run.Load.DurationNanos);
         await Task.WhenAll(held, measuring, data, network, beside);
 
         // After Ctrl-C, active faults need healing only in an attached cluster. Any other cluster is torn down.

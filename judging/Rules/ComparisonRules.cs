@@ -6,11 +6,8 @@ namespace Testbed.Judging;
 /// <param name="MinimumEffect">The smallest relevant relative change, such as 0.05 for 5 %.</param>
 public sealed record ComparisonRules(double Level = 0.05, double MinimumEffect = 0.05)
 {
-    /// <summary>True to look for regressions, false to estimate every metric to its target precision.</summary>
-    public bool IsGate { get; init; }
-
-    /// <summary>True if the rows of a report on several workloads are the primary metrics.</summary>
-    public bool IsOverview { get; init; }
+    /// <summary>The number of pairs that make a metric worse if only the candidate has no answer in them.</summary>
+    public int MinUnansweredPairs { get; init; } = PairedComparison.MinPairs;
 
     public IReadOnlyList<FailRule> FailOn { get; init; } = [];
 

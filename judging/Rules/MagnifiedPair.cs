@@ -1,6 +1,6 @@
 namespace Testbed.Judging;
 
-/// <summary>The growth of memory in one run of a <see cref="RoundKind.Leak"/> round.</summary>
+/// <summary>The growth of memory in one run of a leak round.</summary>
 /// <param name="Multiple">The run's writes, as a multiple of those in a soak round.</param>
 public readonly record struct MagnifiedGrowth(double Grown, double Multiple)
 {

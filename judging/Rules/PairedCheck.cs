@@ -7,7 +7,7 @@ namespace Testbed.Judging;
 /// <param name="Round">The kind of round that produces the samples.</param>
 /// <param name="Rule">The rule for a numeric metric. Null for a yes-or-no event, whose value is 1 if it
 /// occurred.</param>
-public sealed record PairedCheck(string Name, RoundKind Round, RepeatRule? Rule, IReadOnlyList<FlooredPair> Pairs)
+public sealed record PairedCheck(string Name, string Round, RepeatRule? Rule, IReadOnlyList<FlooredPair> Pairs)
 {
     /// <summary>True if some pair has a value for the baseline but none for the candidate.</summary>
     public bool LacksCandidate { get; init; }

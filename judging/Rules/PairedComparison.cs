@@ -63,8 +63,7 @@ public static class PairedComparison
             return MetricVerdict.Inconclusive;
         }
 
-        // Three such pairs in a row occur by chance too often for a gate.
-        bool hasEnoughPairs = !rules.IsGate || outcome.Pairs > MinPairs;
+        bool hasEnoughPairs = outcome.Pairs >= rules.MinUnansweredPairs;
         if ((hasEnoughPairs && unanswered.CandidateOnly == outcome.Pairs) || unanswered.State == FailState.Failed)
         {
             return MetricVerdict.Worse;

@@ -26,7 +26,7 @@ public sealed record PairedMetric(
     public bool IsCounted { get; init; }
 
     /// <summary>The kind of round that measures the metric.</summary>
-    public RoundKind Round { get; init; }
+    public string Round { get; init; } = RoundShare.Main;
 
     /// <summary>Overrides <see cref="ComparisonRules.MinimumEffect"/> for this metric.</summary>
     public double? Margin { get; init; }

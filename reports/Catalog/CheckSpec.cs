@@ -3,7 +3,7 @@ using Testbed.Judging;
 namespace Testbed.Reports;
 
 /// <summary>Selects the rounds that provide a check's samples.</summary>
-internal enum CheckScope
+public enum CheckScope
 {
     Soak,
     AllRounds,

@@ -70,7 +70,10 @@ internal sealed record Metric(
     public bool IsTail => Latency?.Point.PerMille > LatencyPoint.P50.PerMille && !IsOfFaults;
 
     /// <summary>True if the metric is measured while a node is down.</summary>
-    public bool IsDegraded => Round == RoundKind.Kill || Latency?.Phase == PhaseNames.Degraded;
+    public bool IsDegraded => Round.HasKills || Latency?.Phase == PhaseNames.Degraded;
+
+    /// <summary>True for the stall of all operations, at any kill or at that of one role.</summary>
+    public bool IsStall => (Parent ?? this).Key == RoundMetrics.Stall;
 
     /// <summary>Gets the stall caused by a single fault. Null if this is not a stall metric.</summary>
     public Func<FaultMetrics, long?>? StallNanos { get; init; }
@@ -79,7 +82,7 @@ internal sealed record Metric(
     public double? Precision { get; init; }
 
     /// <summary>The kind of round that measures this metric.</summary>
-    public RoundKind Round { get; init; }
+    public RoundKind Round { get; init; } = RoundKinds.Main;
 
     /// <summary>
     /// Selects pairs in which the leader was killed (true) or was not (false). Null selects all pairs.

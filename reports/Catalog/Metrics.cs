@@ -18,10 +18,14 @@ internal static class Metrics
     public const string Goodput = "goodput_per_s";
     public const string HitRatio = "hit_ratio";
     public const string Memory = "nodes_rss_bytes";
+    public const string Sent = "sent_bytes_per_op";
     public const string CrossSite = "cross_site_bytes_per_op";
     public const string NotOk = "not_ok_share";
     public const string StoredPayload = "stored_payload_per_logical";
     public const string StoredTotal = "stored_total_per_logical";
+
+    /// <summary>The growth of the nodes' resident memory since they were empty.</summary>
+    public const string DataMemory = "rss_over_empty_bytes";
 
     /// <summary>The target precision for CPU time, goodput and medians.</summary>
     public const double SteadyPrecision = 0.05;
@@ -64,8 +68,8 @@ internal static class Metrics
             with { IsOfProcesses = true },
         Lower(GeneratorCpu, "client CPU per operation", f =>
             f.Run.Summary.Instrument?.CpuMicrosPerOperation, Units.Micros) with { IsOfProcesses = true },
-        Compared("sent_bytes_per_op", "bytes sent per operation", Units.Bytes, Whole(
-            "sent_bytes_per_op", "bytes that clients and nodes sent per operation", ThresholdUnit.Bytes,
+        Compared(Sent, "bytes sent per operation", Units.Bytes, Whole(
+            Sent, "bytes that clients and nodes sent per operation", ThresholdUnit.Bytes,
             MetricSource.Store, run => run.Bytes.SentPerOperation)),
         Compared(CrossSite, "bytes between sites per op", Units.Bytes, Whole(
             CrossSite, "bytes that crossed sites per operation, before the first fault", ThresholdUnit.Bytes,
@@ -75,12 +79,12 @@ internal static class Metrics
             MetricSource.Store, run => run.Bytes.StoredPerLogical)),
         Lower(StoredPayload, "stored / logical, payload", f =>
             f.Run.Summary.Bytes.PayloadPerLogical, Units.Times) with { IsCounted = true },
-        Lower(StoredTotal, "stored / logical, total", f =>
+        Lower(StoredTotal, "stored per data byte", f =>
             f.Run.Summary.Bytes.TotalPerLogical, Units.Times) with { IsCounted = true },
         Lower(Memory, "memory of all nodes", NodesRssBytes, Units.Bytes) with { IsOfProcesses = true },
         Lower("stored_and_log_bytes", "stores and log in memory", PerByteMetrics.StoredAndLogBytes, Units.Bytes),
         Lower("heap_over_empty_bytes", "heap over empty nodes", PerByteMetrics.HeapOverEmptyBytes, Units.Bytes),
-        Lower("rss_over_empty_bytes", "RSS over empty nodes", PerByteMetrics.RssOverEmptyBytes, Units.Bytes),
+        Lower(DataMemory, "memory for the data", PerByteMetrics.RssOverEmptyBytes, Units.Bytes),
         .. PerByteMetrics.All,
         .. NodeMetric.All.Where(metric => metric.IsSummarised).Select(OfNodes),
         Compared(Goodput, "goodput", Units.Rate,

@@ -150,10 +150,10 @@ internal sealed class SoakRun(Findings findings)
     /// Returns a count of handles near the end of the load. Saturation rounds have none, because a faster build may
     /// need more.
     /// </summary>
-    public double? LateHandles(Func<HandleSample, long?> count) => Run.Manifest.Round switch
+    public double? LateHandles(Func<HandleSample, long?> count) => RoundKinds.Of(Run.Manifest).Load switch
     {
-        RoundKind.Soak => LateMedian(Handles(count)),
-        RoundKind.Saturation or RoundKind.Connections or RoundKind.Leak => null,
+        { IsSoak: true } => LateMedian(Handles(count)),
+        { IsAtPeak: true } => null,
         _ => Footprint?.Handles?.Select(count).LastOrDefault(),
     };
 

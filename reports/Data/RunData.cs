@@ -12,6 +12,8 @@ public sealed record RunData
     public required Manifest Manifest { get; init; }
     public required Summary Summary { get; init; }
 
+    public RoundKind Round => RoundKinds.Of(Manifest);
+
     /// <summary>Operation counts and latencies per 100 ms window.</summary>
     public IReadOnlyList<WindowRow> Windows { get; init; } = [];
 

@@ -28,9 +28,8 @@ internal sealed record Table<T>(IReadOnlyList<T> Rows) : Table(Rows.Count)
     public Table<T> Number(string header, Func<T, string> cell, Media media = Media.All) =>
         With(new Column(header, [.. Rows.Select(cell)], IsLeft: false, media));
 
-    public Table<T> Verdict(string header, Func<T, string> cell, Func<T, Tone> tone) =>
-        With(new Column(header, [.. Rows.Select(cell)], IsLeft: true, Media.All) { Tones =
-            [.. Rows.Select(tone)] });
+    public Table<T> Verdict(string header, Func<T, string> cell, Func<T, Tone> tone, Media media = Media.All) =>
+        With(new Column(header, [.. Rows.Select(cell)], IsLeft: true, media) { Tones = [.. Rows.Select(tone)] });
 
     /// <summary>Calls <c>add</c> for each item to append its columns.</summary>
     public Table<T> Each<TItem>(IEnumerable<TItem> items, Func<Table<T>, TItem, Table<T>> add) =>

@@ -42,18 +42,12 @@ internal sealed record GateCoverage(
             [.. Missing(gate.Series, model), .. gate.Unmeasured]);
     }
 
-    private static string ConditionOf(Metric metric) => metric switch
-    {
-        { IsDegraded: true } => " with a node down",
-        { Round: RoundKind.Saturation } => " at saturation",
-        { Round: RoundKind.Connections } => " over many connections",
-        _ => "",
-    };
+    private static string ConditionOf(Metric metric) => metric.IsDegraded ? " with a node down" : metric.Round.Words;
 
     private static IEnumerable<string> Bounded(IEnumerable<MetricGroup> groups) =>
         from each in groups
         group each.Topic by (each.Condition, Margin: each.Outcomes.Max(o => o.Margin)) into topics
-        select $"{Units.Percent(topics.Key.Margin)} worse {PlainAnswer.List([.. topics])}{topics.Key.Condition}";
+        select $"{Units.Percent(topics.Key.Margin)} worse {Units.List(topics)}{topics.Key.Condition}";
 
     private static IEnumerable<string> Unbounded(IEnumerable<MetricGroup> groups) =>
         from each in groups
@@ -69,7 +63,7 @@ internal sealed record GateCoverage(
             .ToLookup(each => each.IsEvent, each => each.Check);
         IEnumerable<string> events = Topics(isOfEvent[true].Select(check => check.Metric.Name));
         IEnumerable<string> sizes = isOfEvent[false].Select(check => $"{check.Metric.Label} {check.Allowance}");
-        return events.Chunk(ChecksPerLine).Concat(sizes.Chunk(ChecksPerLine)).Select(few => PlainAnswer.List(few));
+        return events.Chunk(ChecksPerLine).Concat(sizes.Chunk(ChecksPerLine)).Select(few => Units.List(few));
     }
 
     private static bool IsClean(CheckFinding check) =>
@@ -99,7 +93,7 @@ internal sealed record GateCoverage(
             : $"{check.Label} (worse in {check.Samples.Beyond} of {Units.Count(check.Values.Count, "pair")})";
     }
 
-    private static IEnumerable<string> Missing(GateSeries series, ComparisonModel model)
+    private static IEnumerable<string> Missing(GateSeries series, PairedRuns model)
     {
         string[] off =
             [.. MetricOptions.OfGate.Where(name => !double.IsFinite(series.Margins.GetValueOrDefault(name)))];
@@ -134,20 +128,20 @@ internal sealed record GateCoverage(
         }
 
         // In a closed loop, the main rounds are already at saturation.
-        if (model.Candidate[0].Run.Manifest.Load.IsPaced
-            && !series.Deciding.Select(model.MetricOf).Any(metric => metric.Round == RoundKind.Saturation))
+        if (model.Candidate[0].Run.Manifest.Load.IsPaced && !series.Deciding.Select(model.MetricOf)
+            .Any(metric => metric.Round.Load is { IsAtPeak: true, HasManyConnections: false }))
         {
             yield return "saturation";
         }
 
-        if (Lacks(MetricOptions.Connections, metric => metric.Round == RoundKind.Connections))
+        if (Lacks(MetricOptions.Connections, metric => metric.Round.Load.HasManyConnections))
         {
             yield return "many connections";
         }
 
         if (series.Unanswered.Any())
         {
-            yield return PlainAnswer.List([.. series.Unanswered.Select(metric => metric.Label)]) + " (too many operations failed)";
+            yield return Units.List(series.Unanswered.Select(metric => metric.Label)) + " (too many operations failed)";
         }
 
         IEnumerable<string> judged = series.Limits.Select(each => each.Limit);
@@ -168,12 +162,12 @@ internal sealed record GateCoverage(
         bool Lacks(string option, Func<Metric, bool> isCovered) =>
             !off.Contains(option) && !series.Deciding.Select(model.MetricOf).Any(isCovered);
 
-        static bool IsOfSoak(CheckFinding check) => check.Samples.Round == RoundKind.Soak;
+        bool IsOfSoak(CheckFinding check) => check.Samples.Round == model.KindFor(CheckScope.Soak).Name;
 
         static bool IsOfKill(CheckFinding check) => check.Metric.Check!.Scope == CheckScope.FollowerKill;
     }
 
-    private static string Words(IEnumerable<string> names) => PlainAnswer.List([.. Topics(names)]);
+    private static string Words(IEnumerable<string> names) => Units.List(Topics(names));
 
     /// <summary>Describes checks by topic if all of its checks are named, and by label otherwise.</summary>
     private static IEnumerable<string> Topics(IEnumerable<string> names)

@@ -10,6 +10,7 @@ internal static class GateDocument
     private const int MaxMarkdown = 60_000;
 
     private const int MaxCosts = 40;
+    private const int MaxRatios = 8;
 
     /// <summary>
     /// The cap on the displayed minimum detectable change, as a fraction. Larger values mean that the metric was
@@ -31,11 +32,13 @@ internal static class GateDocument
     };
 
     /// <summary>Builds the HTML report: the gate's verdict and regression charts, followed by the comparison.</summary>
-    public static Document Page(GateFindings gate, ComparisonModel model)
+    public static Document Page(GateFindings gate, PairedRuns model)
     {
         Block[] chart = GateLead.ChartOf(gate, model) is { } leads ? [new ChartBlock(leads)] : [];
         Manifest first = model.Baseline[0].Run.Manifest;
-        IEnumerable<string> deciding = gate.Deciding.Select(o => o.Metric.Key);
+        ComparisonModel comparison = ComparisonModel.Of(model);
+        IEnumerable<SweepMetric> others = comparison.Metrics.Where(row => !row.Metric.IsMixture)
+            .ExceptBy(gate.Deciding.Select(o => o.Metric.Key), row => row.Key);
         Look look = gate.Verdict switch
         {
             GateVerdict.Passed => Look.Good,
@@ -49,14 +52,14 @@ internal static class GateDocument
             Word = GateHeadline.Word(gate), Answer = GateHeadline.Reason(gate), Look = look,
             Blocks =
             [
-                Coverage(gate), new Paragraphs([.. NoiseText.Cautions(gate.Series.Runs)]), .. chart, HowToSee(gate),
-                new ChartBlock(Ratios(gate, model)) { HasTitle = false },
+                Coverage(gate), new Paragraphs([.. ComparisonNotes.Warnings(comparison)]), .. chart, HowToSee(gate),
+                new ChartBlock(Ratios(gate, comparison)) { HasTitle = false },
                 Section.Appendix("All deciding metrics and checks", MetricTable(gate.Series), CheckTable(gate.Series)),
                 Section.Appendix(
                     "Other metrics, and the method",
-                    ComparisonDocument.Metrics(model, model.Outcomes.ExceptBy(deciding, o => o.Metric.Key)),
+                    ComparisonTable.Of(comparison, others, hasStatistics: true),
                     new Paragraphs([.. Facts(gate)], ParagraphStyle.Bullets)),
-                .. ComparisonDocument.Details(model),
+                .. ComparisonDocument.Details(comparison),
             ],
         };
     }
@@ -153,11 +156,17 @@ internal static class GateDocument
         .Verdict("verdict", WordOf, ToneOf);
 
     /// <summary>Charts the first deciding metrics, regressions first, with the gate's intervals and verdicts.</summary>
-    private static Chart Ratios(GateFindings gate, ComparisonModel model) => RatioChart.Of(model,
-    [
-        .. gate.Deciding.OrderBy(o => o.Verdict != MetricVerdict.Worse).ThenByDescending(GateAssessment.IsSuspicious)
-            .Take(KeyMetrics.MaxRows).Select(o => new JudgedRatio(o, o.DecidingInterval, WordOf(o), ToneOf(o))),
-    ]);
+    private static Chart Ratios(GateFindings gate, ComparisonModel model)
+    {
+        IEnumerable<RowResult> results =
+            from outcome in gate.Deciding
+            orderby outcome.Verdict != MetricVerdict.Worse, GateAssessment.IsSuspicious(outcome) descending
+            select new RowResult(model.OnlyPair!.MetricOf(outcome), Cell: "", outcome)
+            {
+                Interval = outcome.DecidingInterval, Verdict = WordOf(outcome), IsWithin = IsWithin(outcome),
+            };
+        return RatioChart.Of(new(model.Pairs, [.. results.Take(MaxRatios)]), "compare-ratios", Conditions.Of(model));
+    }
 
     private static bool IsWithin(MetricOutcome outcome) =>
         outcome is { RulesOutRegression: true, Verdict: not MetricVerdict.Better };
@@ -166,7 +175,7 @@ internal static class GateDocument
         IsWithin(outcome) ? "within" : CompareText.Word(outcome.Verdict);
 
     private static Tone ToneOf(MetricOutcome outcome) =>
-        IsWithin(outcome) ? Tone.Blue : ComparisonCharts.VerdictTone(outcome);
+        IsWithin(outcome) ? Tone.Blue : CompareText.VerdictTone(outcome);
 
     private static Table CheckTable(GateSeries series) => Table.Of(series.Checks.Where(each => each.State is not null))
         .Text("check", each => MetricOptions.ListOf([each.Metric.Name]))

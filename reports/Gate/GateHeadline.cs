@@ -33,7 +33,7 @@ internal static class GateHeadline
     {
         if (outcome.Ratio is null)
         {
-            return CompareText.Change(outcome);
+            return FailFinding.Change(outcome);
         }
 
         string change = $"{outcome.Metric.Label} {Units.Times(outcome.Ratio)}";

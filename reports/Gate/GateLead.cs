@@ -28,7 +28,7 @@ internal sealed record GateLead(
     /// Charts each regressed or suspicious metric over time for one pair, and by pair for all pairs. Returns null if
     /// there is none.
     /// </summary>
-    public static Chart? ChartOf(GateFindings gate, ComparisonModel model)
+    public static Chart? ChartOf(GateFindings gate, PairedRuns model)
     {
         bool isUndecided = gate is { Verdict: GateVerdict.Undecided, Reason: null };
         IReadOnlyList<GateLead> leads = isUndecided ? Suspects(gate, model) : Of(gate);
@@ -41,7 +41,7 @@ internal sealed record GateLead(
             isUndecided ? "gate-undecided" : "gate-regression", isUndecided ? "Undecided metrics" : "Regressed metrics",
             RunWords.Workload(leads[0].Pair.Candidate.Run.Manifest),
             [.. leads.SelectMany(lead => lead.Panels())
-                .Select(panel => panel with { Legend = [.. ComparisonCharts.Legend(model), .. panel.Legend] })]);
+                .Select(panel => panel with { Legend = [.. Sides(model), .. panel.Legend] })]);
     }
 
     /// <summary>Returns the command that repeats only the candidate's run and writes its report.</summary>
@@ -50,7 +50,7 @@ internal sealed record GateLead(
         List<string> words = [.. AgainCommand.Arguments(Pair.Candidate.Run.Manifest)];
         Remove(words, "--no-report", values: 0);
         Remove(words, "--results", values: 1);
-        if (Pair.Candidate.Run.Manifest.Round == RoundKind.Soak && !NeedsKill)
+        if (Pair.Candidate.Run.Round.Load.IsSoak && !NeedsKill)
         {
             // Omit the final kill, which would distort the latency percentiles of the whole run.
             Remove(words, "--fault", values: 1);
@@ -66,12 +66,15 @@ internal sealed record GateLead(
     }
 
     /// <summary>Returns the open checks and suspicious metrics. Other doubts concern the chart of ratios.</summary>
-    private static GateLead[] Suspects(GateFindings gate, ComparisonModel model) =>
+    private static GateLead[] Suspects(GateFindings gate, PairedRuns model) =>
         gate.Doubt != GateDoubt.Suspicion ? [] :
         [
             .. gate.Series.Checks.Where(check => check.Samples is { State: FailState.Open, Beyond: > 0 }).Select(Of),
             .. gate.Deciding.Where(GateAssessment.IsSuspicious).Select(o => Of(model, o)),
         ];
+
+    private static LegendEntry[] Sides(PairedRuns model) =>
+        [new(model.BaselineLabel, CompareText.BaselineTone), new(model.CandidateLabel, CompareText.CandidateTone)];
 
     private static void Remove(List<string> words, string option, int values)
     {
@@ -89,7 +92,7 @@ internal sealed record GateLead(
         Limit = outcome.LeaksInLeakRounds ? null : Units.Finite(outcome.Limit),
     };
 
-    private static GateLead Of(ComparisonModel model, MetricOutcome outcome)
+    private static GateLead Of(PairedRuns model, MetricOutcome outcome)
     {
         Metric metric = model.MetricOf(outcome);
         RunPair[] byRatio =
@@ -146,7 +149,7 @@ internal sealed record GateLead(
             Title = title,
             X = x,
             Y = y with { Ticks = [.. y.Ticks.Select(tick => tick with { Label = Format(tick.Position) })] },
-            Marks = [Line(baseline, ComparisonCharts.BaselineTone), Line(candidate, ComparisonCharts.CandidateTone)],
+            Marks = [Line(baseline, CompareText.BaselineTone), Line(candidate, CompareText.CandidateTone)],
         };
 
         LineMark Line(TimedValue[] values, Tone tone) => new(

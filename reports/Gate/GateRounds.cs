@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Testbed.Judging;
 using Testbed.Results;
 
@@ -11,8 +10,6 @@ internal static class GateRounds
     /// The name of a metric recorded for discarded attempts. Its value is 1 if the load generator fell behind schedule.
     /// </summary>
     public const string Late = "late";
-
-    public static string NameOf(RoundKind kind) => JsonNamingPolicy.SnakeCaseLower.ConvertName(kind.ToString());
 
     public static IEnumerable<GateRoundRow> Rows(GateSeries series) =>
         series.Attempts.SelectMany((attempt, index) => Rows(series, attempt, index + 1));
@@ -42,7 +39,7 @@ internal static class GateRounds
         bool IsOwn(RunPair pair) => ReferenceEquals(pair.Baseline.Run, attempt.Baseline);
 
         GateRoundRow Row(string metric, double? baseline, double? candidate) => new(
-            number, NameOf(attempt.Baseline.Manifest.Round), attempt.IsDiscarded, Math.Round(attempt.Seconds, 1),
+            number, attempt.Baseline.Round.Name, attempt.IsDiscarded, Math.Round(attempt.Seconds, 1),
             metric, Rounded(baseline), Rounded(candidate), Floor: null);
     }
 

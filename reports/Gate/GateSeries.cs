@@ -8,7 +8,7 @@ namespace Testbed.Reports;
 public sealed record GateAttempt(RunData Baseline, RunData Candidate, double Seconds = 0, bool IsDiscarded = false)
 {
     internal DiscardedPair AsDiscarded =>
-        new(Describe(Baseline.Summary), Describe(Candidate.Summary), Baseline.Manifest.Round);
+        new(Describe(Baseline.Summary), Describe(Candidate.Summary), Baseline.Round.Name);
 
     private static DiscardedRun Describe(Summary run) =>
         new(run.Causes.Any(cause => cause.Kind == CauseKind.LoadLate), run.Bytes.CpuMicrosPerOperation);
@@ -27,7 +27,8 @@ public sealed class GateSeries(double margin)
     private readonly List<GateAttempt> attempts = [];
     private IReadOnlyList<PairedMetric> metrics = [];
 
-    public ComparisonRules Rules { get; } = new(Level, margin) { IsGate = true };
+    /// <summary>Three pairs in a row without an answer occur by chance too often for a gate.</summary>
+    public ComparisonRules Rules { get; } = new(Level, margin) { MinUnansweredPairs = PairedComparison.MinPairs + 1 };
 
     /// <summary>The number of pairs from main rounds.</summary>
     public int Pairs => Model?.Pairs ?? 0;
@@ -85,7 +86,7 @@ public sealed class GateSeries(double margin)
         metrics.ExceptBy(Deciding.Select(outcome => outcome.Metric.Key), metric => metric.Key);
 
     /// <summary>The comparison so far, or null before the first pair.</summary>
-    internal ComparisonModel? Model { get; private set; }
+    internal PairedRuns? Model { get; private set; }
 
     private IEnumerable<GateAttempt> Kept => attempts.Where(attempt => !attempt.IsDiscarded);
 
@@ -97,9 +98,11 @@ public sealed class GateSeries(double margin)
             return;
         }
 
-        Model = new ComparisonModel(
-            [.. Kept.Select(each => each.Baseline)], [.. Kept.Select(each => each.Candidate)],
-            Rules with { Method = Method });
+        RunData[] baseline = [.. Kept.Select(each => each.Baseline)];
+        RunData[] candidate = [.. Kept.Select(each => each.Candidate)];
+        Model = new PairedRuns(
+            baseline, candidate, Rules with { Method = Method }, PairedRuns.Labels(baseline, candidate),
+            RoundKinds.OfGate);
 
         // Total CPU comes last, because both builds use the same client, whose CPU time only dilutes a change.
         PairedMetric[] enabled =
@@ -125,8 +128,13 @@ public sealed class GateSeries(double margin)
     private CheckFinding MostSevere(IEnumerable<CheckFinding> findings)
     {
         CheckFinding worst = findings.MaxBy(each => (each.State, each.Samples.Beyond, each.Samples.IsTooNoisy))!;
-        return worst is { State: FailState.Kept, Metric.Check.IsLeak: true }
-            ? new CheckFinding(worst.Metric, MarginOf(worst.Metric), RoundKind.Soak, Model!.Soaks) : worst;
+        if (worst is not { State: FailState.Kept, Metric.Check.IsLeak: true })
+        {
+            return worst;
+        }
+
+        string soak = Model!.KindFor(CheckScope.Soak).Name;
+        return new CheckFinding(worst.Metric, MarginOf(worst.Metric), soak, Model.Soaks);
     }
 
     private Dictionary<string, double> WithInherited(IReadOnlyDictionary<string, double> given)
@@ -155,6 +163,6 @@ public sealed class GateSeries(double margin)
             return Margins.GetValueOrDefault(MetricOptions.Degraded, own);
         }
 
-        return metric.Round == RoundKind.Connections ? Margins.GetValueOrDefault(MetricOptions.Connections, own) : own;
+        return metric.Round.Option is { } option ? Margins.GetValueOrDefault(option, own) : own;
     }
 }

@@ -42,7 +42,7 @@ public static class NetworkText
                let name = OperationWords.Plural(operation.Operation)
                select $"{Units.Micros(LatencyPoint.P50.Of(operation))} for {name}",
         ];
-        string latency = $"The median latency was {PlainAnswer.List(medians)}";
+        string latency = $"The median latency was {Units.List(medians)}";
         return findings.Run.Summary.Network?.CrossSiteBytesPerOperation is double bytes
             ? $"{latency}; {Units.Bytes(bytes)} per operation crossed sites" : latency;
     }
@@ -64,7 +64,7 @@ public static class NetworkText
             IEnumerable<string> places = side.CountBy(network => Place(network, network.Leaders[0]))
                 .OrderBy(place => place.Key, StringComparer.Ordinal)
                 .Select(place => $"{place.Key} in {Units.Count(place.Value, "run")}");
-            yield return $"the first primary of {side.Key} was at {PlainAnswer.List([.. places])}.";
+            yield return $"the first primary of {side.Key} was at {Units.List(places)}.";
         }
     }
 

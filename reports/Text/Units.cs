@@ -25,6 +25,13 @@ public static class Units
     public static string Count(long value, string thing) =>
         $"{Count(value)} {thing}{(value == 1 ? "" : "s")}";
 
+    /// <summary>Joins items as in <c>a, b and c</c>.</summary>
+    public static string List(IEnumerable<string> items) => items.ToArray() switch
+    {
+        [_, .., var last] all => $"{string.Join(", ", all.SkipLast(1))} and {last}",
+        var few => string.Concat(few),
+    };
+
     public static string Of(NodeMetric metric, double? value) =>
         value is not double known ? None : metric.Unit switch
     {

@@ -1,5 +1,4 @@
 using System.Text.Json.Serialization;
-using Testbed.Judging;
 using Testbed.Workloads;
 
 namespace Testbed.Results;
@@ -118,9 +117,9 @@ public sealed record Manifest
     public required IReadOnlyDictionary<string, string> WorkloadProperties { get; init; }
     public required ulong Seed { get; init; }
 
-    /// <summary>The purpose of the run within a comparison or gate.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingDefault)]
-    public RoundKind Round { get; init; }
+    /// <summary>The kind of round in a comparison or gate. Null for a main round, and outside a series.</summary>
+    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
+    public string? Round { get; init; }
 
     /// <summary>Offered rate in operations per second, or its mean over the stages; null for closed loop.</summary>
     public required double? OfferedRate { get; init; }

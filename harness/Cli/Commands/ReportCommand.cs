@@ -23,7 +23,7 @@ internal static class ReportCommand
             {
                 var path = RunChoice.Resolve(parse.GetRequiredValue(directory), context);
                 var spec = OptionSources.Read(parse, context);
-                if (spec.Values.Count == 0 && SweepReport.Rewrite(path, new PngRenderer()) is { } sweep)
+                if (spec.Values.Count == 0 && ComparisonReport.Rewrite(path, new PngRenderer()) is { } sweep)
                 {
                     context.Out.WriteLine(string.Join(context.Out.NewLine, sweep.Files));
                     return ExitCodes.Ok;

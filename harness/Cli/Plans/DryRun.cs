@@ -34,17 +34,17 @@ internal static class DryRun
     {
         ResultsRoot.RequireReachable(options.Run.Output.ResultsRoot);
         var plan = options.RoundsOf(options.Run, options.Run);
-        var main = await RunPlanner.PlanAsync(plan.Shape(options.Run, RoundKind.Main, 0), cancel);
+        var main = await RunPlanner.PlanAsync(plan.Shape(options.Run, plan.Main, 0), cancel);
         Write(context,
         [
             .. PlanText.Of(main),
-            .. plan.Kinds.Prepend(RoundKind.Trial).Select(kind => ("rounds", Round(plan.Shape(options.Run, kind, 0)))),
+            .. plan.Kinds.Prepend(plan.Trial).Select(kind => ("rounds", Round(plan.Shape(options.Run, kind, 0)))),
             ("directory", Path.Combine(options.Run.Output.ResultsRoot, "gate-TIME")),
             ("takes", $"until the result is conclusive, or --budget {DurationText.Format(options.BudgetNanos)} is spent"),
         ]);
         return await JudgeAsync(main, context, cancel);
 
-        string Round(RunRequest run) => $"{JsonNamingPolicy.SnakeCaseLower.ConvertName(run.Context.Round.ToString())}: "
+        string Round(RunRequest run) => $"{run.Context.Round.Name}: "
             + (run.Load.Precondition > 0 ? $"up to {Units.Count(run.Load.Precondition, "operation")} at full speed, then " : "")
             + $"{Units.Seconds(run.Load.WarmupNanos / 1e9)} of warm-up and {Units.Seconds(run.Load.DurationNanos / 1e9)} per side"
             + (run.Faults.Request.IsEmpty ? "" : $", with {Units.Count(run.CompileFaults(main.Store).Faults.Count, "kill")}");

@@ -46,7 +46,7 @@ internal sealed class FootprintMeter(ICluster cluster, ClusterKind kind, NodeSam
     /// Measures the size of the data directories after the load. In a soak round, also samples their size and the file
     /// descriptor and thread counts during the load.
     /// </summary>
-    public async Task WatchDataAsync(Task load, RoundKind round, long durationNanos)
+    public async Task WatchDataAsync(Task load, bool isSoak, long durationNanos)
     {
         // In a time-sliced round, listing files would disturb the other cluster, which is still under load.
         if (Found is null || kind != ClusterKind.Process || clock is SliceClock)
@@ -56,7 +56,7 @@ internal sealed class FootprintMeter(ICluster cluster, ClusterKind kind, NodeSam
 
         do
         {
-            var due = round != RoundKind.Soak ? load
+            var due = !isSoak ? load
                 : clock.DelayUntilAsync(
                     clock.NowNanos + (durationNanos / SoakSamples), CancellationToken.None);
             await Task.WhenAny(load, due);
@@ -65,7 +65,7 @@ internal sealed class FootprintMeter(ICluster cluster, ClusterKind kind, NodeSam
                 Found = Found with { DataSizes = [.. Found.DataSizes, new DataSize(clock.NowNanos, bytes)] };
             }
 
-            if (round == RoundKind.Soak)
+            if (isSoak)
             {
                 AddHandles();
             }

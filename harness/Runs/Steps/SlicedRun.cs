@@ -1,7 +1,7 @@
 using Testbed.Faults;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
-using Testbed.Judging;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;
@@ -39,7 +39,7 @@ internal sealed class SlicedRun(
 
         clock.Turns.Leave(clock);
         await clock.Turns.Over.WaitAsync(cancel);
-        var idleCpus = round == RoundKind.Trial ? await IdleCpusAsync(cancel) : null;
+        var idleCpus = round.IsTrial ? await IdleCpusAsync(cancel) : null;
         return new SliceMetrics(clock.TurnCount, loadNanos / clock.TurnCount, idleCpus);
     }
 

@@ -2,6 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
+using Testbed.Reports;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -9,9 +10,6 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Warns if a comparison's budget allows too few pairs for a verdict. Returns null otherwise.</summary>
 internal static class BudgetAdvice
 {
-    /// <summary>One pair for every row of an overview takes about as long as this many rounds with kills.</summary>
-    public const int KillRoundsPerOverview = 3;
-
     /// <summary>An optimistic time for starting, loading and checking a cluster.</summary>
     private const double SetupSeconds = 2;
 
@@ -41,15 +39,15 @@ internal static class BudgetAdvice
 
     private static (double Start, double Round) Estimate(RoundPlan plan)
     {
-        var trial = plan.WhyWhole is null ? Seconds(RoundKind.Trial) : 0;
+        var trial = plan.WhyWhole is null ? Seconds(plan.Trial) : 0;
         if (plan.Kills is not { } kills)
         {
-            return (trial, plan.Kinds.Where(kind => kind != RoundKind.Soak).Sum(Seconds));
+            return (trial, plan.Kinds.Where(kind => !kind.Share.IsLong).Sum(Seconds));
         }
 
         var declared = kills.HitsLeader ? plan.DeclaredFailoverNanos / 1e9 : 0;
         var failovers = ComparedKills.MinWaves * FailoverShare * declared;
-        return (trial + Seconds(RoundKind.Main), Seconds(RoundKind.Kill) + failovers);
+        return (trial + Seconds(plan.Main), Seconds(kills.Kind) + failovers);
 
         double Seconds(RoundKind kind) => plan.FirstLoadsOf(kind).Sum(SecondsOf);
     }

@@ -10,13 +10,16 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Runs the rounds of one comparison: the only one, or that of one workload in a list.</summary>
 internal sealed class CellRounds
 {
+    /// <summary>If the kills do not come first, a pair for every row takes as long as this many rounds of them.</summary>
+    private const int KillRoundsPerPair = 3;
+
     private readonly CompareOptions _options;
     private readonly int _cell;
     private readonly ComparisonRules _rules;
     private readonly RunSeries _series;
     private readonly RoundSeries _rounds;
-    private readonly CompareSoaks _soaks;
-    private readonly List<SweepRun> _runs = [];
+    private readonly RealTimeChecks _realTime;
+    private readonly List<ComparedRun> _runs = [];
     private readonly List<string> _cautions = [];
 
     public CellRounds(CompareOptions options, int cell, ComparisonRules rules, RunSeries series)
@@ -25,7 +28,7 @@ internal sealed class CellRounds
         _cell = cell;
         _series = series;
         var plan = options.Rounds[cell];
-        _rules = rules with { IsOverview = plan.IsOverview };
+        _rules = rules;
         var cellsLeft = options.Cells.Count - cell;
         _rounds = new RoundSeries(
             plan, (side, round) => options.RunOf(cell, side, plan.Sides[side].Seed + (ulong)round), series)
@@ -33,10 +36,10 @@ internal sealed class CellRounds
             Prefix = string.Concat(options.Plan!.Axes.Select(axis => $"{axis.Option} {axis.Values[cell]}, ")),
             ReservedSeconds = Math.Max(0, series.SecondsLeft) * (cellsLeft - 1) / cellsLeft,
         };
-        _soaks = new CompareSoaks(options.Plan, _rounds);
+        _realTime = new RealTimeChecks(options.Plan, _rounds);
     }
 
-    public IReadOnlyList<SweepRun> Runs => _runs;
+    public IReadOnlyList<ComparedRun> Runs => _runs;
 
     /// <summary>The worst exit code of any run.</summary>
     public int ExitCode { get; private set; }
@@ -46,7 +49,7 @@ internal sealed class CellRounds
 
     /// <summary>The rules for the report, with the method and the cautions of these rounds.</summary>
     public ComparisonRules Rules =>
-        _rules with { Method = _rounds.Method, Cautions = [.. _cautions, .. _soaks.Cautions] };
+        _rules with { Method = _rounds.Method, Cautions = [.. _cautions, .. _realTime.Cautions] };
 
     /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
     public async Task MakeAsync()
@@ -63,21 +66,21 @@ internal sealed class CellRounds
             return;
         }
 
-        var hasCheckRule = _rules.FailOn.Any(rule => GateChecks.Names.Contains(rule.Metric));
-        if (hasCheckRule || _rounds.IsSliced)
+        if (_rules.FailOn.Any(rule => GateChecks.Names.Contains(rule.Metric)))
         {
-            _rounds.RequestSoak(isRequired: hasCheckRule);
+            _rounds.Request(_rounds.Plan.Listed.Single(kind => kind.Checks == CheckScope.Soak), isRequired: true);
         }
 
-        for (var round = 0; Next() is { Next: { } kind } next; round++)
+        for (var round = 0; Next() is { Next: { } name } next; round++)
         {
+            var kind = _rounds.KindOf(name);
             var begun = _series.Elapsed;
             var last = await _rounds.MakeAsync(kind, next.IsRequired);
-            if (kind == RoundKind.Saturation && FindOverloaded(last) is { } overloaded)
+            if (kind.OptionalTopic is { } topic && FindOverloaded(last) is { } overloaded)
             {
                 // The user did not ask for this load, so a store that fails under it still gets its comparison.
                 _rounds.Drop(kind);
-                _cautions.Add($"caution: the rounds at saturation ended early, since {Describe(overloaded)}");
+                _cautions.Add($"caution: {topic} ended early, since {Describe(overloaded)}");
                 continue;
             }
 
@@ -86,14 +89,11 @@ internal sealed class CellRounds
                 return;
             }
 
-            _runs.AddRange(last.Select((run, side) => new SweepRun(_cell, side, round, run.Run, Counts: true)));
-            if (kind == RoundKind.Soak)
+            _runs.AddRange(last.Select((run, side) => new ComparedRun(_cell, side, round, run.Run, Counts: true)));
+            _realTime.After(kind, _runs);
+            if (kind.MeasuresFailover && _rounds.CountOf(kind) == 1 && _cell == 0)
             {
-                _soaks.Judge(_runs);
-            }
-            else if (kind == RoundKind.Kill && _rounds.CountOf(kind) == 1 && _cell == 0)
-            {
-                AdviseOnBudget(begun, _series.Elapsed - begun);
+                AdviseOnBudget(begun, (_series.Elapsed - begun) * (kind.Share.Early > 0 ? 1 : KillRoundsPerPair));
             }
         }
     }
@@ -106,7 +106,7 @@ internal sealed class CellRounds
             ? null : round.FirstOrDefault(run => !run.Summary.HasUsableMetrics());
 
     private Decision? Next() => _series.Cancel.IsCancellationRequested ? null
-        : _rounds.Decide(_rules, ComparisonSamples.From(_options.Plan!, _runs, _rules));
+        : SeriesJudge.DecideComparison(_rounds.StateWith(_rules, _options.Plan!.SamplesOf(_cell, _runs, _rules)));
 
     /// <summary>Records the outcome of a round. Returns false if one of its runs is unusable.</summary>
     private bool Accept(IReadOnlyList<FinishedRun> round)
@@ -126,8 +126,7 @@ internal sealed class CellRounds
     private void AdviseOnBudget(TimeSpan start, TimeSpan round)
     {
         var cells = _options.Cells.Count;
-        var seconds = cells * (_rules.IsOverview ? BudgetAdvice.KillRoundsPerOverview : 1) * round.TotalSeconds;
-        if (BudgetAdvice.Of(_options.BudgetNanos, cells * start.TotalSeconds, seconds) is { } advice)
+        if (BudgetAdvice.Of(_options.BudgetNanos, cells * start.TotalSeconds, cells * round.TotalSeconds) is { } advice)
         {
             _series.View.Note(advice);
         }

@@ -113,11 +113,11 @@ internal static class CompareExecutor
     /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
     /// </summary>
     private static int Report(
-        CompareOptions options, SweepPlan plan, List<SweepRun> runs, ComparisonRules rules, RunSeries series, int worst)
+        CompareOptions options, ComparisonPlan plan, List<ComparedRun> runs, ComparisonRules rules, RunSeries series, int worst)
     {
         var view = series.View;
         view.Phase("report");
-        if (SweepReport.Write(plan, runs, series.DirectoryPath, rules, view.Painter) is { } result)
+        if (ComparisonReport.Write(plan, runs, series.DirectoryPath, rules, view.Painter) is { } result)
         {
             return Say(options, view, series.DirectoryPath, worst, result);
         }
@@ -173,12 +173,12 @@ internal static class CompareExecutor
     /// Executes the missing runs. Each round visits every cell, and runs its sides in the order of <see cref="Turns"/>.
     /// An invalid or interrupted run stops the comparison, as does a void run if there is only one cell.
     /// </summary>
-    private static async Task<List<SweepRun>> MakeRunsAsync(
-        CompareOptions options, SweepPlan plan, CompareProgress progress, RunSeries series)
+    private static async Task<List<ComparedRun>> MakeRunsAsync(
+        CompareOptions options, ComparisonPlan plan, CompareProgress progress, RunSeries series)
     {
         var cells = options.Cells.Count;
         var sides = plan.Sides.Count;
-        var runs = new List<SweepRun>();
+        var runs = new List<ComparedRun>();
         var voidRuns = new int[cells, sides];
         var count = options.Repeat * cells * sides;
         if (progress.Count > 0)
@@ -214,7 +214,7 @@ internal static class CompareExecutor
             }
 
             var counts = data.Summary.HasUsableMetrics();
-            runs.Add(new SweepRun(cell, side, round, data, counts));
+            runs.Add(new ComparedRun(cell, side, round, data, counts));
             if (!counts)
             {
                 voidRuns[cell, side] += attempts;

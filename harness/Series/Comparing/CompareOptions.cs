@@ -29,7 +29,7 @@ internal sealed record CompareOptions
     public IReadOnlyList<IReadOnlyList<RunRequest>> Cells { get; init; } = [];
 
     /// <summary>The compared configurations and the varied options. Null when comparing finished runs.</summary>
-    public SweepPlan? Plan { get; private init; }
+    public ComparisonPlan? Plan { get; private init; }
 
     /// <summary>
     /// Returns the run options for a sweep cell, a configuration and a seed. The seed also determines the random
@@ -127,11 +127,7 @@ internal sealed record CompareOptions
             "--node-program names one program, and these stores have different ones; name both with "
             + "--node-programs", Flags.NodeProgram);
 
-        var plan = new SweepPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)])
-        {
-            HasStoresInPaths = isList && spec.Get(Flags.Kill) > 0 && !spec.IsExplicit(Flags.KillRole)
-                && !spec.Has(CompareFlags.Programs) && sides.Count > 1 && systems.Exists(each => each.Facts.HasLeader),
-        };
+        var plan = new ComparisonPlan(LabelsOf(sides, systems), [.. variations.Select(variation => variation.Axis)]);
         RunRequest RunOf(int cell, int side, ulong? seed)
         {
             Variant[] variants = [sides[side], .. cells[cell]];
@@ -183,10 +179,9 @@ internal sealed record CompareOptions
     /// </summary>
     public string Identity() => string.Join('\n', Cells.SelectMany(cell => cell.SelectMany(IdentityOf).Append("")));
 
-    private RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides)
+    private RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides, Plan.Kinds)
     {
         HasFailRules = FailOn.Count > 0,
-        IsOverview = Cells.Count > 1,
         Soak = SoakNanos == 0 ? null
             : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
 

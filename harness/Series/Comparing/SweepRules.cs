@@ -11,7 +11,7 @@ internal static class SweepRules
     /// for one side, or beside one value of the other axis.
     /// </summary>
     /// <param name="cells">The runs of each cell, in the order of the plan.</param>
-    public static void RequireDistinct(SweepPlan plan, IReadOnlyList<IReadOnlyList<RunRequest>> cells)
+    public static void RequireDistinct(ComparisonPlan plan, IReadOnlyList<IReadOnlyList<RunRequest>> cells)
     {
         var stride = 1;
         foreach (var axis in plan.Axes)

@@ -130,11 +130,14 @@ internal sealed record GateOptions
     public RunRequest RunOf(GateBuild side) =>
         Run.With(Run.Spec.With(ComparesImages ? Flags.ImageTag : Flags.NodeProgram, side.Program));
 
-    public RoundPlan RoundsOf(RunRequest baseline, RunRequest candidate) =>
-        new([baseline, candidate], ["the baseline", "the candidate"])
+    public RoundPlan RoundsOf(RunRequest baseline, RunRequest candidate)
+    {
+        List<RoundKind> kinds = [.. RoundKinds.OfGate.Where(kind => kind.Option is null || IsOn(kind.Option))];
+        return new([baseline, candidate], ["the baseline", "the candidate"], kinds)
         {
-            IsGate = true, Soak = Soak, HasLeaderRounds = IsOn(GateChecks.LeaderStall), Connections = ManyConnections(),
+            Soak = Soak, Connections = ManyConnections(),
         };
+    }
 
     /// <summary>Returns the rounds of two builds. Each run takes the lag limit that applies when it starts.</summary>
     public RoundSeries RoundsOf(
@@ -162,7 +165,7 @@ internal sealed record GateOptions
     private int ManyConnections()
     {
         // All requests reach an embedded store through one pipe.
-        if (!IsOn(MetricOptions.Connections) || Run.System.Client.IsEmbedded)
+        if (Run.System.Client.IsEmbedded)
         {
             return 1;
         }

@@ -9,14 +9,6 @@ namespace Testbed.Harness.Series.Gate;
 /// <summary>Runs the rounds that <see cref="SeriesJudge"/> asks for, until it gives a verdict.</summary>
 internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
 {
-    /// <summary>The kinds of rounds that a gate can do without, as its result names them.</summary>
-    private static readonly Dictionary<RoundKind, string> s_optionalRounds = new()
-    {
-        [RoundKind.LeaderKill] = "the primary's kill",
-        [RoundKind.Connections] = "many connections",
-        [RoundKind.Leak] = "the leak round",
-    };
-
     private readonly LagLimit _lag = new(options.Run.Load);
     private TimeSpan _attemptBegan;
 
@@ -31,13 +23,14 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         while (true)
         {
             series.Cancel.ThrowIfCancellationRequested();
-            var decision = rounds.Decide(gate.Series.Rules, [gate.Series.Samples]);
-            if (decision.Next is not { } kind)
+            var decision = SeriesJudge.DecideGate(rounds.StateWith(gate.Series.Rules, [gate.Series.Samples]));
+            if (decision.Next is not { } name)
             {
                 return gate with { Verdict = decision.Verdict!.Value, Doubt = decision.Doubt };
             }
 
             _attemptBegan = series.Elapsed;
+            var kind = rounds.KindOf(name);
             var runs = await rounds.MakeAsync(kind, decision.IsRequired);
             if (runs.Count == 0)
             {
@@ -47,8 +40,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
             if (rounds.CountOf(kind) == 1 && IsTooHardForBaseline(kind, runs))
             {
                 rounds.Drop(kind);
-                var what = s_optionalRounds[kind];
-                var why = $"{what} (the baseline's run was {RunSeries.Describe(runs[0].Summary)})";
+                var why = $"{kind.OptionalTopic} (the baseline's run was {RunSeries.Describe(runs[0].Summary)})";
                 gate = gate with { Unmeasured = [.. gate.Unmeasured, why] };
                 continue;
             }
@@ -69,7 +61,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// limits connections. The gate then skips such rounds, unless the store violated a guarantee.
     /// </summary>
     private static bool IsTooHardForBaseline(RoundKind kind, IReadOnlyList<FinishedRun> runs) =>
-        s_optionalRounds.ContainsKey(kind)
+        kind.OptionalTopic is not null
         && VerdictOf(runs[0].Summary) is not null
         && runs.All(run => run.Summary.ExitCode != ExitCodes.Invalid);
 

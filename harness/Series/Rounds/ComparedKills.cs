@@ -13,12 +13,11 @@ namespace Testbed.Harness.Series.Rounds;
 /// </summary>
 /// <param name="HasLeader">True if the store of any side has a leader.</param>
 /// <param name="WaveNanos">The time that one wave last took on all sides together, or null if unknown.</param>
-internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader, long? WaveNanos)
+internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole, bool HasLeader, long? WaveNanos)
 {
     public const int MinWaves = 2;
 
     private const int MaxWaves = 8;
-    private const int MinRounds = 6;
     private const long NanosPerSide = 4_000_000_000;
     private const long DefaultWaitNanos = 15_000_000_000;
 
@@ -29,15 +28,9 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
     private const long MaxLagNanos = 200_000_000;
 
     /// <summary>The rounds that spare the leader. They come late, because the failover matters most.</summary>
-    private static readonly int[] FollowerRounds = [SeriesJudge.MinKillRounds, 8, 10];
+    private static readonly int[] FollowerRounds = [4, 8, 10];
 
-    public RoundShare Share => new(RoundKind.Kill, Weight: 6)
-    {
-        Planned = HitsBothRoles ? FollowerRounds[^1] + 1 : MinRounds, Required = 1,
-    };
-
-    /// <summary>True if every second round spares the leader, because both stalls matter alike.</summary>
-    public bool AlternatesRoles { get; init; }
+    public RoundShare Share => HitsBothRoles ? Kind.Share with { Planned = FollowerRounds[^1] + 1 } : Kind.Share;
 
     public bool HitsLeader => KillRole != "replica" && HasLeader;
 
@@ -80,8 +73,8 @@ internal sealed record ComparedKills(int Sides, string KillRole, bool HasLeader,
     private static long WaitNanos(SystemDescription system, FaultSettings faults) =>
         faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);
 
-    private bool SparesLeader(int index) =>
-        HitsBothRoles && (AlternatesRoles ? index > 0 && index % 2 == 0 : FollowerRounds.Contains(index));
+    private bool SparesLeader(int index) => HitsBothRoles
+        && (Kind.Faults == RoundFaults.FailoversInTurn ? index > 0 && index % 2 == 0 : FollowerRounds.Contains(index));
 
     private int WavesOf(int index)
     {

@@ -3,17 +3,20 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Judging;
+using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>
-/// Defines the kinds of rounds in a comparison or gate, and how each modifies the user's run. Performance varies
-/// between launches of a cluster, so many short rounds are more informative than a few long ones.
+/// Turns the user's run into the runs of each <see cref="RoundKind"/>. Performance varies between launches of a
+/// cluster, so many short rounds are more informative than a few long ones.
 /// </summary>
 /// <param name="Sides">The user's run options for each compared configuration, baseline first.</param>
 /// <param name="Names">The names of the compared configurations.</param>
-internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<string> Names)
+/// <param name="Listed">The series' kinds of rounds, including those that these runs do not allow.</param>
+internal sealed record RoundPlan(
+    IReadOnlyList<RunRequest> Sides, IReadOnlyList<string> Names, IReadOnlyList<RoundKind> Listed)
 {
     public const long ShortWarmupNanos = 300 * Milli;
     public const long LongWarmupNanos = 2_000 * Milli;
@@ -24,25 +27,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     private const long SaturatedNanos = 700 * Milli;
     private const long QuietNanos = 200 * Milli;
 
-    /// <summary>With the usual 64 clients, the built-in stores reach only half to two thirds of their peak.</summary>
-    private const int PeakClients = 256;
+    public RoundKind Trial => Listed.Single(kind => kind.IsTrial);
 
-    /// <summary>
-    /// True for a gate, which adds saturation rounds and kills only followers in its regular kill rounds.
-    /// </summary>
-    public bool IsGate { get; init; }
+    public RoundKind Main => Listed.Single(kind => kind.IsMain);
 
-    /// <summary>
-    /// True for a workload of a list. Its report also needs the peak throughput, and both kinds of kill early.
-    /// </summary>
-    public bool IsOverview { get; init; }
-
-    /// <summary>Whether separate rounds kill the leader, provided that there is one and kills are enabled.</summary>
-    public bool HasLeaderRounds { get; init; }
-
-    /// <summary>
-    /// The number of connections in a <see cref="RoundKind.Connections"/> round. A value of 1 disables these rounds.
-    /// </summary>
+    /// <summary>The number of connections in a round with many. A value of 1 disables these rounds.</summary>
     public int Connections { get; init; } = 1;
 
     /// <summary>
@@ -58,8 +47,8 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// </summary>
     public string? WhyWhole { get => field ?? WhyWholeWithKills(); init; } = WhyNotSliced(Sides);
 
-    /// <summary>The default length of the measurement phase in a main round that is not time-sliced.</summary>
-    public long WholeRunNanos { get; init; } = WholeNanos;
+    /// <summary>The kinds whose slices real time has contradicted. They run whole, for as long as a soak.</summary>
+    public IReadOnlyList<RoundKind> Contradicted { get; init; } = [];
 
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
@@ -70,12 +59,9 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     /// <inheritdoc cref="ComparedKills.WaveNanos"/>
     public long? WaveNanos { get; init; }
 
-    /// <summary>The kill rounds of a comparison. Null for a gate, and if there are none.</summary>
-    public ComparedKills? Kills => !HasKillRounds || IsGate ? null : new ComparedKills(
-        Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos)
-    {
-        AlternatesRoles = IsOverview,
-    };
+    /// <summary>The rounds that measure failovers, or null if there are none.</summary>
+    public ComparedKills? Kills => !HasKillRounds || Failovers is not { } kind ? null : new ComparedKills(
+        kind, Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos);
 
     /// <summary>The sum of the longest failovers that the stores of all sides declare.</summary>
     public long DeclaredFailoverNanos => Sides.Sum(side => side.System.MaxFailoverNanos ?? 0);
@@ -104,45 +90,11 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
         side is { Faults.Request.Kill: > 0, Faults.AllowOutage: false }
         && !Flags.Schedule.Except(FlagsOfKillRounds).Any(side.Spec.IsExplicit));
 
-    public IEnumerable<RoundShare> Shares
-    {
-        get
-        {
-            yield return new RoundShare(RoundKind.Main, Weight: IsOverview ? 4 : 3) { Required = 1 };
-            if (HasKillRounds)
-            {
-                yield return Kills?.Share ?? new RoundShare(RoundKind.Kill, Weight: 2);
-            }
+    /// <summary>The kinds of rounds that give samples, and that these runs allow.</summary>
+    public IEnumerable<RoundKind> Kinds =>
+        Listed.Where(kind => !kind.IsTrial && Allows(kind.Faults) && Allows(kind.Load));
 
-            if (HasLeaderRounds
-                && Sides[0] is { Faults.Request.Kill: > 0, System.Facts.HasLeader: true, Load.OperationCount: null })
-            {
-                yield return new RoundShare(RoundKind.LeaderKill, Weight: 2) { Required = 1 };
-            }
-
-            if (IsGate && Sides[0] is { Load.Shape.IsPaced: true, Load.OperationCount: null })
-            {
-                yield return new RoundShare(RoundKind.Saturation, Weight: 2);
-            }
-
-            // A running store belongs to the user, who has not asked for that much load.
-            if (IsOverview && Sides.All(side =>
-                side is { Load: { Shape.IsPaced: true, OperationCount: null }, Place.Kind: not ClusterKind.Attach }))
-            {
-                yield return new RoundShare(RoundKind.Saturation, Weight: 2) { Planned = SeriesJudge.MinGateRounds };
-            }
-
-            if (Connections > 1 && Sides[0].Load.OperationCount is null)
-            {
-                yield return new RoundShare(RoundKind.Connections, Weight: 2);
-            }
-
-            if (Soak is not null)
-            {
-                yield return new RoundShare(RoundKind.Soak, Weight: 3) { Required = IsGate ? 1 : 0 };
-            }
-        }
-    }
+    private RoundKind? Failovers => Listed.FirstOrDefault(kind => kind.MeasuresFailover);
 
     /// <summary>
     /// True if neither the options nor the workload fix the run's length, and no threshold depends on it.
@@ -154,19 +106,16 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
     private bool HasShortRounds => IsLengthFree && (HasKillRounds || Sides.All(side => side.Faults.Request.IsEmpty));
 
     private Flag[] FlagsOfKillRounds =>
-        !IsGate && ComparedKills.CanHitRole([.. Sides.Select(side => side.Faults.Request)])
+        Failovers is not null && ComparedKills.CanHitRole([.. Sides.Select(side => side.Faults.Request)])
             ? [Flags.Kill, Flags.KillRole] : [Flags.Kill];
-
-    /// <summary>The kinds of rounds that give samples.</summary>
-    public IEnumerable<RoundKind> Kinds => Shares.Select(share => share.Kind);
 
     /// <summary>True if the rounds use the short default warm-up, which can still be extended.</summary>
     public bool CanWarmUpLonger =>
         HasShortRounds && WhyWhole is null && WarmupNanos < LongWarmupNanos && !Sides[0].Spec.IsExplicit(Flags.Warmup);
 
     /// <summary>True if the rate is the gate's default, and no threshold or operation count depends on it.</summary>
-    public bool CanLowerRate => IsGate
-        && Sides[0] is { Load.OperationCount: null, Thresholds.IsEmpty: true, Place.Kind: not ClusterKind.Kubernetes }
+    public bool CanLowerRate =>
+        Sides[0] is { Load.OperationCount: null, Thresholds.IsEmpty: true, Place.Kind: not ClusterKind.Kubernetes }
         && Sides[0].Spec.OriginOf(Flags.Rate) is { Kind: OriginKind.Default };
 
     /// <summary>
@@ -178,6 +127,10 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
         return this with { LoweredRate = rate, Sides = [.. Sides.Select(side => AtRate(side, rate))] };
     }
 
+    public RoundShare ShareOf(RoundKind kind) => kind.MeasuresFailover ? Kills!.Share : kind.Share;
+
+    public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind);
+
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
     public RunRequest Shape(RunRequest run, RoundKind kind, int index)
@@ -188,42 +141,21 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
             run = AtRate(run, rate);
         }
 
-        if (kind == RoundKind.Main && !HasShortRounds)
+        if (kind.IsMain && !HasShortRounds)
         {
             return run;
         }
 
-        var isSliced = WhyWhole is null;
         var healthy = run.Spec.Without([.. Flags.Schedule, Flags.FailoverWait, .. Flags.In(Flags.OfThresholds)]);
         if (!run.Spec.IsExplicit(Flags.Warmup))
         {
-            // A gate's trial round uses the long warm-up to find out whether the short one is enough.
-            var isLong = !isSliced || (IsGate && kind == RoundKind.Trial);
-            healthy = healthy.With(Flags.Warmup, isLong ? LongWarmupNanos : WarmupNanos);
+            // A calibration uses the long warm-up to find out whether the short one is enough.
+            healthy = healthy.With(Flags.Warmup, IsWhole(kind) || kind.Calibrates ? LongWarmupNanos : WarmupNanos);
         }
 
-        // The first rounds are short, to find a large regression early. Later ones measure for half of their time.
-        var wantedNanos = index < SeriesJudge.MinGateRounds ? 0 : OverheadNanos;
-        var slicedNanos = Math.Clamp(wantedNanos, SlicedNanos, WholeNanos);
-        var (kills, hasLeader) = (run.Faults.Request.Kill, run.System.Facts.HasLeader);
-        var spec = kind switch
-        {
-            RoundKind.Trial => healthy.With(Flags.Duration, Math.Min(run.Load.DurationNanos, SlicedNanos)),
-            RoundKind.Kill => Kills?.AddTo(healthy, run.System, run.Load, run.Faults, index)
-                ?? KillWaves.UntilRecovered(kills, CatchUpNanos)
-                    .AddTo(healthy, kills, hasLeader, killsLeader: false),
-            RoundKind.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
-            RoundKind.Leak => Soak!.AddLeakTo(healthy, run.Load, run.Data, LeakNanos!.Value),
-            RoundKind.LeaderKill => KillWaves.Single(kills, FailoverNanos, CatchUpNanos)
-                .AddTo(healthy, kills, hasLeader, killsLeader: true),
-            RoundKind.Saturation when !IsGate && !run.Load.AreClientsChosen =>
-                Saturated(healthy, wantedNanos).With(Flags.Clients, PeakClients),
-            RoundKind.Saturation => Saturated(healthy, wantedNanos),
-            RoundKind.Connections => Saturated(healthy, wantedNanos).With(Flags.Connections, Connections),
-            _ => healthy.With(Flags.Duration, isSliced ? slicedNanos : WholeRunNanos),
-        };
-        var awaitsWidening = !IsGate && kind is RoundKind.Main or RoundKind.Saturation;
-        return new RunRequest(spec, run.Context with { QuietNanos = QuietNanos, AwaitsWidening = awaitsWidening });
+        var spec = WithFaults(WithLoad(healthy, run, kind, index), run, kind, index);
+        var context = run.Context with { QuietNanos = QuietNanos, AwaitsWidening = kind.Load.AwaitsWidening };
+        return new RunRequest(spec, context);
     }
 
     /// <summary>Returns the load of each side in the first round of a kind.</summary>
@@ -254,8 +186,68 @@ internal sealed record RoundPlan(IReadOnlyList<RunRequest> Sides, IReadOnlyList<
             ? "testing the slices would take time from the kills" : null;
     }
 
-    private RunSpec Saturated(RunSpec healthy, long wantedNanos) => healthy
-        .Without(Flags.Arrival)
-        .With(Flags.Rate, LoadShape.Max)
-        .With(Flags.Duration, WhyWhole is null ? Math.Clamp(wantedNanos, SaturatedNanos, SlicedNanos) : SlicedNanos);
+    private bool IsWhole(RoundKind kind) => WhyWhole is not null || Contradicted.Contains(kind);
+
+    private bool Allows(RoundFaults faults) => faults switch
+    {
+        RoundFaults.None => true,
+        RoundFaults.Primary =>
+            Sides[0] is { Faults.Request.Kill: > 0, System.Facts.HasLeader: true, Load.OperationCount: null },
+        _ => HasKillRounds,
+    };
+
+    private bool Allows(RoundLoad load) => load switch
+    {
+        { Length: RoundLength.Leak } => LeakNanos is not null,
+        { Length: RoundLength.Soak } when Soak is null => false,
+        { HasManyConnections: true } => Connections > 1 && Sides[0].Load.OperationCount is null,
+
+        // A running store belongs to the user, who has not asked for that much load.
+        { IsAtPeak: true } => Sides.All(side =>
+            side is { Load: { Shape.IsPaced: true, OperationCount: null }, Place.Kind: not ClusterKind.Attach }),
+        _ => true,
+    };
+
+    private RunSpec WithLoad(RunSpec healthy, RunRequest run, RoundKind kind, int index)
+    {
+        var load = kind.Load;
+        var spec = load.Length switch
+        {
+            RoundLength.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
+            RoundLength.Leak => Soak!.AddLeakTo(healthy, run.Load, run.Data, LeakNanos!.Value),
+            _ => healthy.With(Flags.Duration, ShortNanos(run, kind, index)),
+        };
+        spec = load.IsAtPeak ? spec.Without(Flags.Arrival).With(Flags.Rate, LoadShape.Max) : spec;
+        spec = load.HasManyConnections ? spec.With(Flags.Connections, Connections) : spec;
+        return load.Clients is { } clients && !run.Load.AreClientsChosen ? spec.With(Flags.Clients, clients) : spec;
+    }
+
+    private long ShortNanos(RunRequest run, RoundKind kind, int index)
+    {
+        if (kind.IsTrial)
+        {
+            return Math.Min(run.Load.DurationNanos, SlicedNanos);
+        }
+
+        // The first rounds are short, to find a large regression early. Later ones measure for half of their time.
+        var wanted = kind.Load.Grows && index >= SeriesJudge.MinGateRounds ? OverheadNanos : 0;
+        var (shortest, longest) = kind.Load.IsAtPeak ? (SaturatedNanos, SlicedNanos) : (SlicedNanos, WholeNanos);
+        var whole = Contradicted.Contains(kind) ? Soak!.Nanos : longest;
+        return IsWhole(kind) ? whole : Math.Clamp(wanted, shortest, longest);
+    }
+
+    /// <summary>Adds a round's kills, which also set its length.</summary>
+    private RunSpec WithFaults(RunSpec spec, RunRequest run, RoundKind kind, int index)
+    {
+        var (kills, hasLeader) = (run.Faults.Request.Kill, run.System.Facts.HasLeader);
+        return kind.Faults switch
+        {
+            RoundFaults.None => spec,
+            RoundFaults.Replicas =>
+                KillWaves.UntilRecovered(kills, CatchUpNanos).AddTo(spec, kills, hasLeader, killsLeader: false),
+            RoundFaults.Primary =>
+                KillWaves.Single(kills, FailoverNanos, CatchUpNanos).AddTo(spec, kills, hasLeader, killsLeader: true),
+            _ => Kills!.AddTo(spec, run.System, run.Load, run.Faults, index),
+        };
+    }
 }

@@ -18,8 +18,8 @@ namespace Testbed.Harness.Series.Rounds;
 /// <param name="runOf">Returns the user's run options for a configuration index and a zero-based round number.</param>
 internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> runOf, RunSeries series)
 {
-    private readonly OrderedDictionary<RoundKind, RoundShare> _shares =
-        new(plan.Shares.Select(share => KeyValuePair.Create(share.Kind, share)));
+    private readonly OrderedDictionary<string, RoundShare> _shares =
+        new(plan.Kinds.Select(kind => KeyValuePair.Create(kind.Name, plan.ShareOf(kind))));
 
     private readonly List<(RoundKind Kind, long DurationNanos, IReadOnlyList<Summary> Sides)> _runs = [];
     private readonly List<string> _changes = [];
@@ -39,29 +39,31 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     /// <summary>The part of the budget that is kept for later series.</summary>
     public double ReservedSeconds { get; init; }
 
-    public bool IsSliced => _plan.WhyWhole is null;
-
-    public int Soaks => CountOf(RoundKind.Soak);
+    public RoundPlan Plan => _plan;
 
     /// <summary>Sentences that describe the method, for the report.</summary>
     public IReadOnlyList<string> Method =>
         [Counts(), _plan.WhyWhole is { } why ? WholeRuns(why) : Slices(), .. _changes];
 
-    public Decision Decide(ComparisonRules rules, IReadOnlyList<PairedSamples> candidates) =>
-        SeriesJudge.Decide(new(rules, [.. _shares.Values], candidates, series.SecondsLeft - ReservedSeconds));
+    /// <summary>Returns the input of <see cref="SeriesJudge"/>.</summary>
+    public SeriesState StateWith(ComparisonRules rules, IReadOnlyList<PairedSamples> candidates) =>
+        new(rules, [.. _shares.Values], candidates, series.SecondsLeft - ReservedSeconds);
 
-    /// <summary>Asks for one more soak round, if they are enabled.</summary>
+    public RoundKind KindOf(string name) => _plan.Listed.Single(kind => kind.Name == name);
+
+    /// <summary>Asks for one more round of a kind, if the series has it.</summary>
     /// <param name="isRequired">True to run it even if the budget is spent.</param>
-    public void RequestSoak(bool isRequired)
+    public void Request(RoundKind kind, bool isRequired)
     {
-        if (_shares.TryGetValue(RoundKind.Soak, out var soak))
+        if (_shares.TryGetValue(kind.Name, out var share))
         {
-            _shares[RoundKind.Soak] = soak with { Planned = soak.Done + 1, Required = isRequired ? soak.Done + 1 : 0 };
+            var required = isRequired ? share.Done + 1 : share.Required;
+            _shares[kind.Name] = share with { Planned = share.Done + 1, Required = required };
         }
     }
 
     /// <summary>Stops scheduling rounds of the given kind.</summary>
-    public void Drop(RoundKind kind) => _shares.Remove(kind);
+    public void Drop(RoundKind kind) => _shares.Remove(kind.Name);
 
     /// <summary>
     /// Runs a trial round to determine whether the sides can be time-sliced, and which warm-up and rate a gate needs.
@@ -73,9 +75,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         IReadOnlyList<FinishedRun> runs = [];
 
         // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
-        if (_plan.WhyWhole is null || _plan.IsGate)
+        if (_plan.WhyWhole is null || _plan.Trial.Calibrates)
         {
-            runs = await MakeAsync("a trial round, which does not count", RoundKind.Trial, isRequired: true);
+            runs = await MakeAsync("a trial round, which does not count", _plan.Trial, isRequired: true);
             _trial = [.. runs.Select(run => run.Summary)];
         }
 
@@ -96,14 +98,14 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             NoteChange("replicas: only one node answered reads in the trial round, so later rounds do not compare them.");
         }
 
-        if (_plan is { IsGate: true, CanWarmUpLonger: true } && runs.Any(run => ColdStart.ShowsIn(run.Run)))
+        if (_plan is { Trial.Calibrates: true, CanWarmUpLonger: true } && runs.Any(run => ColdStart.ShowsIn(run.Run)))
         {
             _plan = _plan with { WarmupNanos = RoundPlan.LongWarmupNanos };
             NoteChange("warm-up: the nodes were still warming up in the trial round, so the short rounds warm up for "
                 + DurationText.Format(_plan.WarmupNanos) + ".");
         }
 
-        if (_plan.CanLowerRate)
+        if (_plan is { Trial.Calibrates: true, CanLowerRate: true })
         {
             LowerRateIfBusy(_trial[0]);
         }
@@ -112,18 +114,17 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     }
 
     /// <summary>
-    /// Discards the sliced rounds and starts over with unsliced runs of the same length as a soak round.
+    /// Discards the rounds of a sliced kind, and starts it over with whole runs. If the main rounds cannot be sliced,
+    /// none can. Returns the kinds that start over.
     /// </summary>
-    public void StopSlicing(string why)
+    public IReadOnlyList<RoundKind> StopSlicing(RoundKind kind, string why)
     {
-        _plan = _plan with { WhyWhole = why, WholeRunNanos = _plan.Soak!.Nanos };
-        foreach (var share in _plan.Shares.Where(share => !IsInRealTime(share.Kind)))
-        {
-            _shares[share.Kind] = share;
-        }
-
-        _runs.RemoveAll(round => !IsInRealTime(round.Kind));
+        List<RoundKind> kinds = kind.IsMain ? [.. _shares.Keys.Select(KindOf).Where(_plan.IsSliced)] : [kind];
+        _plan = _plan with { WhyWhole = kind.IsMain ? why : null, Contradicted = [.. _plan.Contradicted, .. kinds] };
+        kinds.ForEach(each => _shares[each.Name] = _plan.ShareOf(each));
+        _runs.RemoveAll(round => kinds.Contains(round.Kind));
         series.View.Note(WholeRuns(why));
+        return kinds;
     }
 
     /// <summary>
@@ -132,7 +133,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     /// </summary>
     public async Task<IReadOnlyList<FinishedRun>> MakeAsync(RoundKind kind, bool isRequired)
     {
-        if (kind == RoundKind.Soak && Soaks == 0)
+        if (kind.Load.IsSoak && CountOf(kind) == 0)
         {
             var loads = _plan.Sides.Select(side => side.Load.Shape).ToList();
             var usesFsync = _plan.Sides.Any(side => side.Store.Level == Durability.Fsync);
@@ -150,19 +151,19 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             return runs;
         }
 
-        var share = _shares[kind];
+        var share = _shares[kind.Name];
         var seconds = (series.Elapsed - begun).TotalSeconds;
-        _shares[kind] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
+        _shares[kind.Name] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
         _count++;
-        FitLaterRounds(_shares[kind], first.Load.DurationNanos, runs);
+        FitLaterRounds(kind, first.Load.DurationNanos, runs);
         if (runs.All(run => run.Summary.Verdict.Counts()))
         {
-            var nanos = kind == RoundKind.Soak ? _plan.Soak!.Nanos : first.Load.DurationNanos;
+            var nanos = kind.Load.IsSoak ? _plan.Soak!.Nanos : first.Load.DurationNanos;
             _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
-            if (kind == RoundKind.Soak && _plan.IsGate)
+            if (kind.Load.IsSoak)
             {
-                SeparateSidesIfStalled(runs[0].Summary);
-                OfferLeakRound(first.Load, runs[0].Summary);
+                SeparateSidesIfStalled(kind, runs[0].Summary);
+                OfferLeakRound(kind, first.Load, runs[0].Summary);
             }
         }
 
@@ -185,26 +186,27 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     }
 
     /// <summary>Fits the lengths of later rounds to the times that a finished round has shown.</summary>
-    private void FitLaterRounds(RoundShare share, long measuredNanos, IReadOnlyList<FinishedRun> runs)
+    private void FitLaterRounds(RoundKind kind, long measuredNanos, IReadOnlyList<FinishedRun> runs)
     {
-        if (share.Kind == RoundKind.Kill && _plan.Kills is { } kills)
+        var share = _shares[kind.Name];
+        if (kind.MeasuresFailover && _plan.Kills is { } kills)
         {
             _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done - 1, runs.Select(run => run.Run)) };
         }
 
-        if (share.Kind == RoundKind.Kill && _plan.IsGate)
+        if (kind.Faults == RoundFaults.Replicas)
         {
             _plan = _plan with { CatchUpNanos = Math.Max(_plan.CatchUpNanos, KillWaves.LongestCatchUpNanos(runs)) };
         }
 
-        if (share.Kind == RoundKind.LeaderKill)
+        if (kind.Faults == RoundFaults.Primary)
         {
             var latest = KillWaves.LongestFailoverNanos(runs);
             _longestFailoverNanos = Math.Max(_longestFailoverNanos, latest ?? 0);
             _plan = _plan with { FailoverNanos = latest is null ? null : _longestFailoverNanos };
         }
 
-        if (share is { Kind: RoundKind.Main, Done: SeriesJudge.MinGateRounds } && _plan.IsGate)
+        if (share is { IsMain: true, Done: SeriesJudge.MinGateRounds })
         {
             var secondsPerRun = share.Seconds / share.Done / runs.Count;
             var nanosPerRun = (long)(10 * secondsPerRun) * 100_000_000;
@@ -213,34 +215,35 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     }
 
     /// <summary>Lets the judge ask for a leak round, if one can make many more writes than the soak round.</summary>
-    private void OfferLeakRound(LoadSettings soak, Summary summary)
+    private void OfferLeakRound(RoundKind soak, LoadSettings load, Summary summary)
     {
         var writes = summary.Operations.Any(each => OperationNames.IsWrite(each.Operation));
-        if (Soaks == 1 && writes && _plan.Sides[0].Load.OperationCount is null
-            && _plan.Soak!.LeakNanos(soak) is { } nanos)
+        if (CountOf(soak) == 1 && writes && _plan.Sides[0].Load.OperationCount is null)
         {
-            _plan = _plan with { LeakNanos = nanos };
-            _shares[RoundKind.Leak] = new RoundShare(RoundKind.Leak, Weight: 1);
+            _plan = _plan with { LeakNanos = _plan.Soak!.LeakNanos(load) };
+            foreach (var kind in _plan.Kinds.Where(kind => kind.Load.Length == RoundLength.Leak))
+            {
+                _shares[kind.Name] = kind.Share;
+            }
         }
     }
 
-    private void SeparateSidesIfStalled(Summary soak)
+    private void SeparateSidesIfStalled(RoundKind kind, Summary baseline)
     {
-        if (_plan.Soak!.IsSideBySide && SoakPlan.HasStalled(soak))
+        if (kind.RepeatsApart && IsSideBySide(kind) && SoakPlan.HasStalled(baseline))
         {
-            _plan = _plan with { Soak = _plan.Soak with { IsSideBySide = false } };
-            RequestSoak(isRequired: true);
+            _plan = _plan with { Soak = _plan.Soak! with { IsSideBySide = false } };
+            Request(kind, isRequired: true);
             NoteChange("soak: the baseline stalled while running alongside the candidate, so later soak rounds run one side after the other.");
         }
     }
 
-    /// <summary>Returns true for the kinds of rounds that are never time-sliced.</summary>
-    public bool IsInRealTime(RoundKind kind) =>
-        kind is RoundKind.Soak or RoundKind.Leak || (kind == RoundKind.Kill && !_plan.IsGate);
+    private bool IsSideBySide(RoundKind kind) => kind.Load.IsSoak && _plan.Soak!.IsSideBySide;
 
-    public int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind)?.Done ?? 0;
+    public int CountOf(RoundKind kind) => _shares.GetValueOrDefault(kind.Name)?.Done ?? 0;
 
-    private void NoteChange(string sentence)
+    /// <summary>Prints a sentence, and adds it to the method.</summary>
+    public void NoteChange(string sentence)
     {
         _changes.Add(sentence);
         series.View.Note(sentence);
@@ -253,18 +256,10 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             .Select(run => Turns.SideOf(run, sides)).ToList();
         var step = new SeriesStep(Prefix + label, _ => MakeRunsAsync(kind, order.ConvertAll(i => RunOf(i, kind))))
         {
-            MaxAttempts = kind == RoundKind.Trial ? 1 : MaxAttempts,
-            ToleratesDisturbance = runs => kind switch
-            {
-                RoundKind.Soak => (_plan.Soak!.IsSideBySide || runs.All(_plan.Soak.WasMostlyQuiet))
+            MaxAttempts = kind.IsTrial ? 1 : MaxAttempts,
+            ToleratesDisturbance = runs => !kind.Load.IsSoak ? kind.ToleratesDisturbance
+                : (IsSideBySide(kind) || runs.All(_plan.Soak!.WasMostlyQuiet))
                     && !SoakPlan.HasStalled(runs[order.IndexOf(0)]),
-
-                // Only its memory is judged, which other programs do not change.
-                RoundKind.Leak => true,
-
-                // A further pair says more about a failover than a repeated one, and the report names the disturbance.
-                _ => kind == RoundKind.Kill && !_plan.IsGate,
-            },
             IsOptional = !isRequired,
             BeforeRetry = runs => BeforeRetry?.Invoke(BySide(runs)),
         };
@@ -277,13 +272,13 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private Task<IReadOnlyList<FinishedRun>> MakeRunsAsync(RoundKind kind, List<RunRequest> runs)
     {
-        if (kind == RoundKind.Soak && _plan.Soak!.IsSideBySide)
+        if (IsSideBySide(kind))
         {
             return SideBySideRound.MakeAsync(runs.Count, series.View,
                 (i, place, view) => MakeOneAsync(runs[i].With(runs[i].Context with { SideBySide = place }), view));
         }
 
-        if (IsSliced && !IsInRealTime(kind))
+        if (_plan.IsSliced(kind))
         {
             return SlicedRound.MakeAsync(runs.Count, runs[0].Seed, series.Time, series.View,
                 (i, clock, view) => MakeOneAsync(runs[i].With(runs[i].Context with { Slices = clock }), view));
@@ -297,23 +292,19 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     private RunRequest RunOf(int side, RoundKind kind)
     {
         var run = _plan.Shape(runOf(side, _count), kind, CountOf(kind));
-        return kind == RoundKind.Trial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
+        return kind.IsTrial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
     }
 
     private string Words(RoundKind kind) => kind switch
     {
-        RoundKind.Kill => " with kills",
-        RoundKind.LeaderKill => " with the primary killed",
-        RoundKind.Connections => Invariant($" over {_plan.Connections} connections"),
-        RoundKind.Saturation => " at saturation",
-        RoundKind.Leak => " at full speed in search of a leak",
-        RoundKind.Soak => _plan.Soak!.IsSideBySide ? " in real time (soak, side by side)" : " in real time (soak)",
-        _ => _plan.HasKillRounds ? " without faults" : "",
+        { IsMain: true } when _plan.HasKillRounds => " without faults",
+        { Load.HasManyConnections: true } => Invariant($" over {_plan.Connections} connections"),
+        _ => kind.Words + (IsSideBySide(kind) ? " and side by side" : ""),
     };
 
     private string Counts()
     {
-        var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key == RoundKind.Kill && !_plan.IsGate
+        var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key.MeasuresFailover
             ? Invariant($"{same.Count()} with kills in real time, in which each kill waits for recovery from the last")
             : Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
         var stores = _plan.Sides.Any(side => side.Place.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";
@@ -328,7 +319,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private string Slices()
     {
-        var meanNanos = _runs.Where(run => run.Kind == RoundKind.Main).Average(run => run.Sides[0].Slices?.MeanNs);
+        var meanNanos = _runs.Where(run => run.Kind.IsMain).Average(run => run.Sides[0].Slices?.MeanNs);
         var sentence = $"slices: the sides took turns of {Units.Nanos((long?)meanNanos)} on average.";
         var idle = _trial.Select(run => run.Slices?.IdleCpus).OfType<double>().Select(NoiseText.Cpus).ToList();
         return idle.Count < _trial.Count ? sentence

@@ -124,8 +124,7 @@ internal sealed record SoakPlan(long Nanos)
 
     /// <summary>Turns a run into a leak round's, with the same records as in a soak round.</summary>
     public RunSpec AddLeakTo(RunSpec healthy, LoadSettings load, DataSettings data, long nanos) =>
-        Aged(healthy, load, data).Without(Flags.Precondition, Flags.Arrival)
-            .With(Flags.Rate, LoadShape.Max).With(Flags.Duration, nanos);
+        Aged(healthy, load, data).Without(Flags.Precondition).With(Flags.Duration, nanos);
 
     /// <param name="healthy">The run's spec without faults and thresholds.</param>
     public RunSpec AddTo(RunSpec healthy, StoreSetup store, LoadSettings load, DataSettings data)

@@ -24,8 +24,8 @@ internal static class CoverageCommand
             .. RunDirectory.List(directory).Select(run => RunData.Load(run.FullPath))
                 .GroupBy(run => run.Manifest.Seed, (_, runs) => runs.ToArray()).Where(runs => runs.Length == 2),
         ];
-        var main = Array.FindAll(rounds, runs => runs[0].Manifest.Round == RoundKind.Main);
-        var kills = Array.FindAll(rounds, runs => runs[0].Manifest.Round == RoundKind.Kill);
+        var main = Array.FindAll(rounds, runs => runs[0].Round.IsMain);
+        var kills = Array.FindAll(rounds, runs => runs[0].Manifest.Round == "kill");
         if (main.Length < MainRounds)
         {
             throw new InvalidOperationException($"{directory} has fewer than {MainRounds} rounds without faults");
@@ -60,7 +60,7 @@ internal static class CoverageCommand
     private static IEnumerable<Trial> Judge(RunData[][] rounds)
     {
         var rules = new ComparisonRules { IsJudgedOnce = true };
-        var model = new ComparisonModel(
+        var model = new PairedRuns(
             Array.ConvertAll(rounds, runs => runs[0]), Array.ConvertAll(rounds, runs => runs[1]), rules);
         foreach (var outcome in model.Outcomes.Where(each => each.Pairs >= PairedComparison.MinPairs))
         {

@@ -55,8 +55,8 @@ internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
             return null;
         }
 
-        return ComparisonTimeline.Of(
-            new ComparisonModel(UsedRunsOf("raft"), UsedRunsOf("ecc"), new ComparisonRules(), ("Raft", "ECC")));
+        PairedRuns pair = new(UsedRunsOf("raft"), UsedRunsOf("ecc"), new ComparisonRules(), ("Raft", "ECC"));
+        return CellFigures.Of(ComparisonModel.Of(pair)).First();
     }
 
     private static string SideOf(RunData run) => run.Manifest.Labels[0];
@@ -86,7 +86,7 @@ internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
             throw new InvalidOperationException($"the runs of {Name} do not pair up; remove it and measure it again");
         }
 
-        var comparison = new ComparisonModel(
+        var comparison = new PairedRuns(
             UsedRunsOf(baseline), UsedRunsOf(candidate), new ComparisonRules(), (baseline, candidate));
         foreach (var outcome in comparison.Compare(StudyMetrics.For(comparison)))
         {

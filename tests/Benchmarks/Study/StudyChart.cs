@@ -39,9 +39,9 @@ internal static class StudyChart
             Side = sides,
             Legend =
             [
-                new("Raft is better", ComparisonCharts.BaselineTone, LegendShape.Dot),
+                new("Raft is better", CompareText.BaselineTone, LegendShape.Dot),
                 new("equal or undecided", Tone.Muted, LegendShape.Dot),
-                new("ECC is better", ComparisonCharts.CandidateTone, LegendShape.Dot),
+                new("ECC is better", CompareText.CandidateTone, LegendShape.Dot),
             ],
         };
         return new Chart("ratios", "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
@@ -51,8 +51,8 @@ internal static class StudyChart
     {
         var tone = row.Winner switch
         {
-            Winner.Ecc => ComparisonCharts.CandidateTone,
-            Winner.Raft => ComparisonCharts.BaselineTone,
+            Winner.Ecc => CompareText.CandidateTone,
+            Winner.Raft => CompareText.BaselineTone,
             _ => Tone.Muted,
         };
         var middle = Math.Log10(row.AdvantageOfEcc);

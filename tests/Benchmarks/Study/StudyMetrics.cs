@@ -30,7 +30,7 @@ internal static class StudyMetrics
         Metrics.CrossSite,
     ];
 
-    public static IEnumerable<Metric> For(ComparisonModel comparison)
+    public static IEnumerable<Metric> For(PairedRuns comparison)
     {
         var peakStored = Own(PeakStored, run => run.Run.Summary.Bytes.PeakStoredPerLogical);
         if (comparison.Baseline[0].Faults.Any(fault => fault.Kind == FaultKinds.SlowLink.Name))

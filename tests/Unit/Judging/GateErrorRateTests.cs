@@ -134,12 +134,12 @@ public sealed class GateErrorRateTests(ITestOutputHelper output)
             Random random = new(seed);
             Dictionary<string, List<GateRoundRow[]>> unused = [];
             return SimulatedGate.Run(
-                budgetSeconds, Draw, kind => recorded[GateRounds.NameOf(kind)].Any(rows => !rows[0].IsDiscarded));
+                budgetSeconds, Draw, kind => recorded[kind].Any(rows => !rows[0].IsDiscarded));
 
-            GateRoundRow[] Draw(RoundKind kind)
+            GateRoundRow[] Draw(string kind)
             {
                 // A round recurs only after all others, since duplicates would understate the noise.
-                string name = GateRounds.NameOf(kind);
+                string name = kind;
                 if (unused.GetValueOrDefault(name) is not [_, ..] left)
                 {
                     left = unused[name] = [.. recorded[name]];

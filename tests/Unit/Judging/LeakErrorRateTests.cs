@@ -79,7 +79,7 @@ public sealed class LeakErrorRateTests(ITestOutputHelper output)
         int soaksLeft = random.Next(3, 11);
         double multiple = 3 + (7 * random.NextDouble());
         double furtherGrowth = Math.Pow(multiple, random.Next(2) * random.NextDouble());
-        PairedCheck check = new("memory-growth", RoundKind.Soak, rule, []);
+        PairedCheck check = new("memory-growth", "soak", rule, []);
         do
         {
             if (check.NeedsLeakRound)

@@ -10,21 +10,23 @@ public sealed class SeriesJudgeTests
     private const int Seed = 1;
     private const string Degraded = "degraded_read_latency_p50_us";
 
-    private static readonly ComparisonRules Rules = new(0.02, 0.1) { IsGate = true };
+    private static readonly ComparisonRules Rules = new(0.02, 0.1) { MinUnansweredPairs = 4 };
 
-    private static readonly (string Name, RoundKind Round, Direction? Direction)[] Deciding =
+    private static readonly (string Name, string Round, Direction? Direction)[] Deciding =
     [
         .. SimulatedGate.Template.Metrics.Select(metric => (metric.Key, metric.Round, (Direction?)metric.Direction)),
         .. SimulatedGate.Template.Checks.Select(check => (check.Name, check.Round, check.Rule?.Direction)),
     ];
 
+    public static TheoryData<string> KindsOfGate => [.. RoundKinds.OfGate.Where(kind => !kind.IsTrial).Select(kind => kind.Name)];
+
     [Fact]
     public void Every_deciding_metric_and_check_can_fail_a_gate_of_four_minutes()
     {
         // A leak round only informs a check of the soak rounds.
-        RoundKind[] others = [.. Enum.GetValues<RoundKind>().Except(Deciding.Select(each => each.Round))];
-        Assert.Equal([RoundKind.Trial, RoundKind.Leak], others);
-        Assert.Equal(GateVerdict.Passed, Gate("nothing", RoundKind.Main, 1));
+        string[] others = [.. RoundKinds.OfGate.Select(kind => kind.Name).Except(Deciding.Select(each => each.Round))];
+        Assert.Equal(["trial", "leak"], others);
+        Assert.Equal(GateVerdict.Passed, Gate("nothing", "main", 1));
         Assert.All(Deciding, each => Assert.Equal(GateVerdict.Regression, Gate(each.Name, each.Round, 3)));
     }
 
@@ -33,13 +35,13 @@ public sealed class SeriesJudgeTests
     [InlineData(1.5, 6.0, 2.0)]
     [InlineData(1.3, 1.2, 1.4)]
     public void Kill_rounds_continue_while_they_look_worse(params double[] factors) =>
-        Assert.Equal(GateVerdict.Regression, Gate(Degraded, RoundKind.Kill, factors));
+        Assert.Equal(GateVerdict.Regression, Gate(Degraded, "kill", factors));
 
     [Theory]
     [InlineData(5, GateVerdict.Passed)]
     [InlineData(50, GateVerdict.Undecided)]
     public void Two_soak_rounds_with_a_stall_do_not_convict(double factor, GateVerdict verdict) =>
-        Assert.Equal(verdict, Gate(GateChecks.Stall, RoundKind.Soak, factor, factor, 1, 1, 1, 1));
+        Assert.Equal(verdict, Gate(GateChecks.Stall, "soak", factor, factor, 1, 1, 1, 1));
 
     [Fact]
     public void A_gate_that_saw_a_failover_take_many_times_longer_does_not_pass()
@@ -50,21 +52,21 @@ public sealed class SeriesJudgeTests
             {
                 double[] factors = [.. others.Take(position), 50, .. others.Skip(position)];
 
-                Assert.NotEqual(GateVerdict.Passed, Gate(GateChecks.LeaderStall, RoundKind.LeaderKill, factors));
+                Assert.NotEqual(GateVerdict.Passed, Gate(GateChecks.LeaderStall, "leader_kill", factors));
             },
             iter: 30);
     }
 
     [Fact]
     public void A_regression_is_found_although_its_first_soak_round_stayed_within_the_limit() =>
-        Assert.Equal(GateVerdict.Regression, Gate("memory", RoundKind.Soak, 1.15, 1.3, 1.3, 1.3));
+        Assert.Equal(GateVerdict.Regression, Gate("memory", "soak", 1.15, 1.3, 1.3, 1.3));
 
     [Fact]
     public void A_required_second_soak_runs_although_the_budget_is_spent()
     {
-        RoundShare soak = new(RoundKind.Soak, Weight: 1) { Done = 1, Required = 2 };
+        RoundShare soak = ShareOf("soak") with { Done = 1, Required = 2 };
 
-        Assert.Equal(new Decision(RoundKind.Soak) { IsRequired = true }, DecideAtEnd([100, 100, 100, 100], soak));
+        Assert.Equal(new Decision("soak") { IsRequired = true }, DecideAtEnd([100, 100, 100, 100], soak));
     }
 
     [Theory]
@@ -76,29 +78,29 @@ public sealed class SeriesJudgeTests
         Assert.Equal(doubt, DecideAtEnd(candidate).Doubt);
 
     [Theory]
-    [InlineData(RoundKind.Saturation, 1.3, 60, false)]
-    [InlineData(RoundKind.Saturation, 1.3, 6_000, true)]
-    [InlineData(RoundKind.Main, 1.3, 60, true)]
-    [InlineData(RoundKind.Main, 1.12, 10, false)]
+    [InlineData("saturation", 1.3, 60, false)]
+    [InlineData("saturation", 1.3, 6_000, true)]
+    [InlineData("main", 1.3, 60, true)]
+    [InlineData("main", 1.12, 10, false)]
     public void A_noisy_metric_gets_more_rounds_if_they_can_reach_its_margin_or_a_main_metric_leaves_a_quarter_open(
-        RoundKind kind, double noise, int secondsLeft, bool continues)
+        string kind, double noise, int secondsLeft, bool continues)
     {
-        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 8, Seconds = 48 };
+        RoundShare main = new("main", Weight: 1) { Done = 8, Seconds = 48 };
         double[] values = [.. Enumerable.Range(0, 8).Select(pair => pair % 2 == 0 ? 100 * noise : 100 / noise)];
         PairedMetric noisy = MetricOf(values) with { IsSteady = true, Round = kind };
         PairedSamples samples = new([MetricOf([100, 101, 99, 100, 100, 101, 99, 100]), noisy], []);
-        SeriesState state = new(Rules, [main, main with { Kind = RoundKind.Saturation }], [samples], secondsLeft);
+        SeriesState state = new(Rules, [main, main with { Kind = "saturation" }], [samples], secondsLeft);
 
-        Assert.Equal(continues ? kind : null, SeriesJudge.Decide(state).Next);
+        Assert.Equal(continues ? kind : null, SeriesJudge.DecideGate(state).Next);
     }
 
     [Theory]
-    [InlineData(RoundKind.Main)]
-    [InlineData(RoundKind.Kill)]
-    [InlineData(RoundKind.LeaderKill)]
-    [InlineData(RoundKind.Saturation)]
-    [InlineData(RoundKind.Soak)]
-    public void A_suspicion_is_settled_before_any_other_kind_of_round_is_begun(RoundKind suspect)
+    [InlineData("main")]
+    [InlineData("kill")]
+    [InlineData("leader_kill")]
+    [InlineData("saturation")]
+    [InlineData("soak")]
+    public void A_suspicion_is_settled_before_any_other_kind_of_round_is_begun(string suspect)
     {
         PairedCheck check = new("check", suspect, new(Direction.LowerIsBetter, 0.5, 5), [new(100, 200, 0)]);
 
@@ -121,14 +123,14 @@ public sealed class SeriesJudgeTests
     [Fact]
     public void A_gate_that_had_no_time_to_try_a_kind_of_round_does_not_pass()
     {
-        RoundShare untried = new(RoundKind.Saturation, Weight: 1);
+        RoundShare untried = ShareOf("saturation");
 
         Assert.Equal(GateDoubt.TooFewRounds, DecideAtEnd([100, 101, 99, 100], untried).Doubt);
     }
 
     [Fact]
     public void A_slow_failover_is_found_although_the_first_election_was_lucky() =>
-        Assert.Equal(GateVerdict.Regression, Gate(GateChecks.LeaderStall, RoundKind.LeaderKill, 1.3, 2, 2, 2, 2, 2));
+        Assert.Equal(GateVerdict.Regression, Gate(GateChecks.LeaderStall, "leader_kill", 1.3, 2, 2, 2, 2, 2));
 
     [Theory]
     [InlineData(1, 4, false)]
@@ -144,20 +146,20 @@ public sealed class SeriesJudgeTests
     public void One_unlucky_election_is_repeated_although_the_budget_is_spent(int pairs, GateVerdict? verdict)
     {
         FlooredPair[] stalls = [new(100, 500, 0), new(100, 100, 0), new(100, 100, 0)];
-        PairedCheck check = new("stall", RoundKind.LeaderKill, new(Direction.LowerIsBetter, 0.5, 5), stalls[..pairs]);
-        RoundShare[] rounds = [new(RoundKind.Main, 1) { Done = 4 }, new(RoundKind.LeaderKill, 1) { Done = pairs }];
+        PairedCheck check = new("stall", "leader_kill", new(Direction.LowerIsBetter, 0.5, 5), stalls[..pairs]);
+        RoundShare[] rounds = [new("main", 1) { Done = 4 }, ShareOf("leader_kill") with { Done = pairs }];
         PairedSamples samples = new([MetricOf([100, 101, 99, 100])], [check]);
 
-        Assert.Equal(verdict, SeriesJudge.Decide(new(Rules, rounds, [samples], SecondsLeft: 0)).Verdict);
+        Assert.Equal(verdict, SeriesJudge.DecideGate(new(Rules, rounds, [samples], SecondsLeft: 0)).Verdict);
     }
 
     [Fact]
     public void A_single_pair_that_is_twice_as_slow_forbids_a_pass()
     {
-        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 4 };
-        PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf([200]) with { Round = RoundKind.Kill }];
+        RoundShare main = new("main", Weight: 1) { Done = 4 };
+        PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf([200]) with { Round = "kill" }];
 
-        Decision decision = SeriesJudge.Decide(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0));
+        Decision decision = SeriesJudge.DecideGate(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0));
 
         Assert.Equal(GateVerdict.Undecided, decision.Verdict);
     }
@@ -222,36 +224,72 @@ public sealed class SeriesJudgeTests
 
     [Fact]
     public void Past_the_budget_the_judge_asks_only_for_rounds_that_it_requires() =>
-        Gen.Select(Gen.Enum<RoundKind>(), Gen.Int[0, 5], Gen.Int[0, 2], Gen.Bool).Sample(
+        Gen.Select(Gen.Int[0, RoundKinds.OfGate.Count - 1].Select(i => RoundKinds.OfGate[i].Name), Gen.Int[0, 5], Gen.Int[0, 2], Gen.Bool).Sample(
             (kind, done, required, looksWorse) =>
             {
-                RoundShare share = new(kind, Weight: 1) { Done = done, Required = required };
-                RoundShare[] rounds = kind == RoundKind.Main ? [share] : [new(RoundKind.Main, 1) { Done = 4 }, share];
+                RoundShare share = ShareOf(kind) with { Done = done, Required = required };
+                RoundShare[] rounds = kind == "main" ? [share] : [new("main", 1) { Done = 4 }, share];
                 PairedMetric metric = MetricOf([looksWorse ? 300 : 100]) with { Round = kind };
 
-                Decision decision = SeriesJudge.Decide(new(Rules, rounds, [new([metric], [])], SecondsLeft: 0));
+                Decision decision = SeriesJudge.DecideGate(new(Rules, rounds, [new([metric], [])], SecondsLeft: 0));
 
                 Assert.Equal(decision.Next is not null, decision.IsRequired);
                 Assert.True(done < PairedComparison.MinPairs || decision.Next is null);
             });
 
-    private static RoundKind? NextAfterFirstPair(PairedCheck check)
+    [Theory]
+    [MemberData(nameof(KindsOfGate))]
+    public void A_wrong_answer_in_one_round_of_any_kind_is_settled_by_more_rounds_of_that_kind(string kind)
+    {
+        int rounds = 0;
+        PairedSamples samples = new([MetricOf([100, 101, 99, 100])], []);
+        Decision decision;
+        do
+        {
+            rounds++;
+            FlooredPair[] pairs = [.. Enumerable.Range(0, rounds).Select(pair => new FlooredPair(0, pair == 0 ? 1 : 0, 0))];
+            RoundShare share = ShareOf(kind) with { Done = Math.Max(rounds, SeriesJudge.MinGateRounds), Seconds = 30 };
+            RoundShare[] shares = share.IsMain ? [share] : [ShareOf("main") with { Done = 4, Seconds = 20 }, share];
+            PairedCheck check = new("wrong-answers", kind, Rule: null, pairs);
+            decision = SeriesJudge.DecideGate(new(Rules, shares, [samples with { Checks = [check] }], SecondsLeft: 3_600));
+        }
+        while (decision.Next == kind && rounds < 10);
+
+        Assert.Equal((6, GateVerdict.Passed), (rounds, decision.Verdict));
+    }
+
+    [Theory]
+    [MemberData(nameof(KindsOfGate))]
+    public void Discards_that_blame_the_candidate_in_any_kind_of_round_ask_for_more_of_that_kind(string kind)
+    {
+        DiscardedPair late = new(new(IsLate: false, 100), new(IsLate: true, 100), kind);
+        RoundShare share = ShareOf(kind) with { Done = 4, Seconds = 30 };
+        RoundShare[] shares = share.IsMain ? [share] : [ShareOf("main") with { Done = 4, Seconds = 20 }, share];
+        PairedSamples samples = new([MetricOf([100, 101, 99, 100])], []) { Discarded = [late, late] };
+
+        Assert.Equal(kind, SeriesJudge.DecideGate(new(Rules, shares, [samples], SecondsLeft: 3_600)).Next);
+    }
+
+    private static RoundShare ShareOf(string kind) =>
+        RoundKinds.OfGate.Single(each => each.Name == kind).Share with { Weight = 1, Required = 0 };
+
+    private static string? NextAfterFirstPair(PairedCheck check)
     {
         List<RoundShare> rounds = [];
-        foreach (RoundKind kind in Deciding.Select(each => each.Round).Distinct())
+        foreach (string kind in Deciding.Select(each => each.Round).Distinct())
         {
-            int done = kind == RoundKind.Main || kind == check.Round ? 1 : 0;
-            rounds.Add(new RoundShare(kind, Weight: 1) { Done = done, Seconds = 5 * done });
+            int done = kind == "main" || kind == check.Round ? 1 : 0;
+            rounds.Add(ShareOf(kind) with { Done = done, Seconds = 5 * done });
         }
 
-        return SeriesJudge.Decide(new(Rules, rounds, [new([], [check])], SecondsLeft: 200)).Next;
+        return SeriesJudge.DecideGate(new(Rules, rounds, [new([], [check])], SecondsLeft: 200)).Next;
     }
 
     private static bool PassesWith(double[] candidate, bool isTail)
     {
-        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = 4 };
+        RoundShare main = new("main", Weight: 1) { Done = 4 };
         PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf(candidate) with { IsTail = isTail }];
-        return SeriesJudge.Decide(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0)).Verdict == GateVerdict.Passed;
+        return SeriesJudge.DecideGate(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0)).Verdict == GateVerdict.Passed;
     }
 
     private static PairedMetric MetricOf(double[] candidate) =>
@@ -259,18 +297,18 @@ public sealed class SeriesJudgeTests
 
     private static Decision DecideAtEnd(double[] candidate, params RoundShare[] more)
     {
-        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = candidate.Length };
-        return SeriesJudge.Decide(new(Rules, [main, .. more], [new([MetricOf(candidate)], [])], SecondsLeft: 0));
+        RoundShare main = new("main", Weight: 1) { Done = candidate.Length };
+        return SeriesJudge.DecideGate(new(Rules, [main, .. more], [new([MetricOf(candidate)], [])], SecondsLeft: 0));
     }
 
     /// <summary>Runs a gate with 2 % of noise, in which one metric is worse by the given factors in turn.</summary>
-    private static GateVerdict Gate(string name, RoundKind round, params double[] factors)
+    private static GateVerdict Gate(string name, string round, params double[] factors)
     {
         Random random = new(Seed);
         int turn = 0;
         return SimulatedGate.Run(240, kind => [.. Deciding.Where(each => each.Round == kind).Select(Row)]).Verdict;
 
-        GateRoundRow Row((string Name, RoundKind Round, Direction? Direction) metric)
+        GateRoundRow Row((string Name, string Round, Direction? Direction) metric)
         {
             double factor = metric.Name == name && metric.Round == round ? factors[turn++ % factors.Length] : 1;
             double usual = 99 + (2 * random.NextDouble());
@@ -280,7 +318,7 @@ public sealed class SeriesJudgeTests
                 Direction.HigherIsBetter => (100, usual / factor),
                 _ => (0, factor - 1),
             };
-            double seconds = metric.Round == RoundKind.Soak ? 35 : 5;
+            double seconds = metric.Round == "soak" ? 35 : 5;
 
             // A heap that grows by many floors would need more soak rounds.
             double floor = metric.Name == "memory-growth" ? 60 : 5;

@@ -26,8 +26,8 @@ internal static class SimulatedGate
     /// <param name="measure">Returns the rows of one attempt at a round.</param>
     /// <param name="hasRounds">Selects the kinds of rounds that the store has. Null selects all.</param>
     public static SimulatedEnd Run(
-        double budgetSeconds, Func<RoundKind, IReadOnlyList<GateRoundRow>> measure,
-        Predicate<RoundKind>? hasRounds = null)
+        double budgetSeconds, Func<string, IReadOnlyList<GateRoundRow>> measure,
+        Predicate<string>? hasRounds = null)
     {
         const double trialSeconds = 10;
         RoundShare[] shares = Array.FindAll(Shares, share => hasRounds?.Invoke(share.Kind) ?? true);
@@ -37,7 +37,7 @@ internal static class SimulatedGate
         while (true)
         {
             double seconds = trialSeconds + shares.Sum(each => each.Seconds);
-            Decision decision = SeriesJudge.Decide(new(Declared.Rules, shares, [samples], budgetSeconds - seconds));
+            Decision decision = SeriesJudge.DecideGate(new(Declared.Rules, shares, [samples], budgetSeconds - seconds));
             if (decision.Next is not { } kind)
             {
                 PairedCheck? worst = samples.Checks.Where(check => check.State > FailState.Kept).MaxBy(c => c.State);
@@ -52,13 +52,13 @@ internal static class SimulatedGate
         }
     }
 
-    private static PairedSamples Discard(PairedSamples samples, RoundKind kind, GateRoundRow late, GateRoundRow cpu)
+    private static PairedSamples Discard(PairedSamples samples, string kind, GateRoundRow late, GateRoundRow cpu)
     {
         DiscardedPair pair = new(new(late.Baseline > 0, cpu.Baseline), new(late.Candidate > 0, cpu.Candidate), kind);
         return samples with { Discarded = [.. samples.Discarded, pair] };
     }
 
-    private static PairedSamples Add(PairedSamples samples, RoundKind kind, IReadOnlyList<GateRoundRow> rows)
+    private static PairedSamples Add(PairedSamples samples, string kind, IReadOnlyList<GateRoundRow> rows)
     {
         Dictionary<string, GateRoundRow> byName = rows.ToDictionary(row => row.Metric);
         return samples with
@@ -89,19 +89,19 @@ internal static class SimulatedGate
     private static RoundShare[] PlanRounds()
     {
         RunRequest run = new TestRun { Strategy = "raft", Faults = new() { Kill = 1 } };
-        RoundPlan plan = new([run, run], ["baseline", "candidate"])
+        RoundPlan plan = new([run, run], ["baseline", "candidate"], RoundKinds.OfGate)
         {
-            IsGate = true, HasLeaderRounds = true, Connections = 16, Soak = new SoakPlan(SoakPlan.DefaultNanos),
+            Connections = 16, Soak = new SoakPlan(SoakPlan.DefaultNanos),
         };
-        return [.. plan.Shares];
+        return [.. plan.Kinds.Select(plan.ShareOf)];
     }
 
     private static GateSeries DeclareMetrics()
     {
         GateSeries series = new(margin: 0.1);
-        foreach (RoundKind kind in Shares.Select(share => share.Kind))
+        foreach (string kind in Shares.Select(share => share.Kind))
         {
-            RunData run = new FakeRun { Seconds = 6, Kills = kind == RoundKind.Kill ? 1 : 0 }.Build();
+            RunData run = new FakeRun { Seconds = 6, Kills = kind == "kill" ? 1 : 0 }.Build();
             run = run with
             {
                 Manifest = run.Manifest with { Round = kind },

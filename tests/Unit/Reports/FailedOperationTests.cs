@@ -37,12 +37,12 @@ public sealed class FailedOperationTests
     public void Failures_count_against_latency_in_rules_and_gates_as_they_do_in_limits(
         double[] baseline, double[] candidate, FailState rule, GateVerdict gate)
     {
-        ComparisonModel model = Compare(baseline, candidate, "write-p99>+1000%");
+        PairedRuns model = Compare(baseline, candidate, "write-p99>+1000%");
 
         Assert.Equal(rule, Assert.Single(model.Fails).State);
         PairedSamples samples = new([.. model.Samples.Metrics.Where(metric => metric.IsPrimary)], []);
-        RoundShare main = new(RoundKind.Main, Weight: 1) { Done = model.Pairs };
-        Assert.Equal(gate, SeriesJudge.Decide(new(model.Rules with { IsGate = true }, [main], [samples], 0)).Verdict);
+        RoundShare main = new("main", Weight: 1) { Done = model.Pairs };
+        Assert.Equal(gate, SeriesJudge.DecideGate(new(model.Rules with { MinUnansweredPairs = 4 }, [main], [samples], 0)).Verdict);
         Assert.DoesNotContain(model.Outcomes, o => o.CandidateMedian is double.NaN);
     }
 
@@ -116,7 +116,7 @@ public sealed class FailedOperationTests
             .Limits[0].IsMet);
     }
 
-    private static ComparisonModel Compare(double[] baseline, double[] candidate, string rule) => new(
+    private static PairedRuns Compare(double[] baseline, double[] candidate, string rule) => new(
         [.. baseline.Select((share, i) => Run(i, share))], [.. candidate.Select((share, i) => Run(i, share))],
         new ComparisonRules { FailOn = [FailRule.Parse(rule)!] });
 

@@ -119,7 +119,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
     [Fact]
     public Task Sweep()
     {
-        SweepReport.OfSizes(
+        ComparisonReport.Write(
             SweepTests.Side("raft")[..2], SweepTests.Side("ecc")[..2], _temporary.FullPath, false);
         return Files("sweep.txt", "sweep.csv", "index.html");
     }

@@ -52,7 +52,7 @@ public sealed class StageOptionTests
         Assert.Equal(0, await cli.Run("compare", "--systems", "raft,ecc", "--rate", "100..900"));
 
         var rounds = cli.Comparison!.Rounds[0];
-        Assert.Equal(30 * Second, rounds.Shape(rounds.Sides[0], RoundKind.Main, 0).Load.DurationNanos);
+        Assert.Equal(30 * Second, rounds.Shape(rounds.Sides[0], rounds.Main, 0).Load.DurationNanos);
     }
 
     [Fact]

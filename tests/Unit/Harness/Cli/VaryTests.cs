@@ -161,7 +161,7 @@ public sealed class VaryTests : IDisposable
         var directory = Assert.Single(Directory.GetDirectories(Results, "compare-*"));
         var rows = Rows();
 
-        var again = SweepReport.Rewrite(directory, painter: null)!;
+        var again = ComparisonReport.Rewrite(directory, painter: null)!;
 
         Assert.Equal(rows, Rows());
         Assert.Equal(_view.Text.Split(' ')[..8], again.Text.Split(' ')[..8]);

@@ -3,6 +3,7 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Gate;
 using Testbed.Judging;
+using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Series;
@@ -29,7 +30,7 @@ public sealed partial class GateExecutorTests
     {
         Assert.Equal(ExitCodes.Void, await BoundedGateAsync(budgetSeconds: 170, Causes));
 
-        CauseKind[] Causes(RunRequest run) => run.Context.Round != RoundKind.LeaderKill || !IsCandidate(run) ? []
+        CauseKind[] Causes(RunRequest run) => run.Context.Round.Name != "leader_kill" || !IsCandidate(run) ? []
             : [AttemptOf(run) == 0 ? CauseKind.AllowedAnomaly : CauseKind.LoadLate];
     }
 
@@ -39,13 +40,13 @@ public sealed partial class GateExecutorTests
         Assert.Equal(ExitCodes.Undecided, await BoundedGateAsync(budgetSeconds: 900, Causes));
 
         CauseKind[] Causes(RunRequest run) =>
-            run.Context.Round == RoundKind.Kill && IsCandidate(run) && AttemptOf(run) % 2 == 0
+            run.Context.Round.Name == "kill" && IsCandidate(run) && AttemptOf(run) % 2 == 0
                 ? [CauseKind.LoadLate] : [];
     }
 
     [Fact]
     public Task Every_gate_ends_within_six_rounds_of_its_budget() =>
-        Gen.Select(Gen.Int[1, 400], Gen.Enum<RoundKind>(), Gen.Int[0, 2].Array[1, 5], Gen.Bool).SampleAsync(
+        Gen.Select(Gen.Int[1, 400], Gen.Int[0, RoundKinds.OfGate.Count - 1], Gen.Int[0, 2].Array[1, 5], Gen.Bool).SampleAsync(
             async (budgetSeconds, troubled, script, isOnlyCandidate) =>
             {
                 CauseKind[][] troubles = [[], [CauseKind.AllowedAnomaly], [CauseKind.LoadLate]];
@@ -53,7 +54,7 @@ public sealed partial class GateExecutorTests
 
                 // The script's last entry repeats for ever.
                 await gate.BoundedGateAsync(budgetSeconds, run =>
-                    run.Context.Round < troubled || (isOnlyCandidate && !IsCandidate(run)) ? []
+                    RoundKinds.OfGate.Take(troubled).Contains(run.Context.Round) || (isOnlyCandidate && !IsCandidate(run)) ? []
                         : troubles[script[Math.Min(gate.AttemptOf(run), script.Length - 1)]]);
             },
             iter: 12, threads: 1);
@@ -73,7 +74,7 @@ public sealed partial class GateExecutorTests
             iter: 8, threads: 1);
 
     private int AttemptOf(RunRequest run) =>
-        (_runs.Made.Count(each => each.Context.Round == run.Context.Round) - 1) / 2;
+        (_runs.Made.Count(each => each.Context.Round.Name == run.Context.Round.Name) - 1) / 2;
 
     /// <summary>Makes all runs alike except for their p99. Null means that too many operations failed.</summary>
     private void ChangeP99(Func<RunRequest, double?> micros)

@@ -46,7 +46,7 @@ public sealed partial class GateExecutorTests
 
         await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--soak=0s", "--allow=follower-stall=off");
 
-        var second = _runs.Made.FindAll(run => run.Context.Round == RoundKind.LeaderKill)[2].CompileFaults().Faults[0];
+        var second = _runs.Made.FindAll(run => run.Context.Round.Name == "leader_kill")[2].CompileFaults().Faults[0];
         Assert.Equal(downMillis * 1_000_000, second.HealAtNanos - second.AtNanos);
     }
 
@@ -63,14 +63,14 @@ public sealed partial class GateExecutorTests
             first ??= summary;
 
             // A loss in every second round makes the gate go on killing leaders.
-            var loses = run.Context.Round == RoundKind.LeaderKill && IsCandidate(run) && AttemptOf(run) % 2 == 0;
+            var loses = run.Context.Round.Name == "leader_kill" && IsCandidate(run) && AttemptOf(run) % 2 == 0;
             var check = first.Check with { LostWrites = loses ? 1 : 0 };
             return first with { Check = check, Faults = [kill with { WriteStallNs = nanos }] };
         };
 
         await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--soak=0s", "--allow=follower-stall=off");
 
-        var rounds = _runs.Made.Where(run => run.Context.Round == RoundKind.LeaderKill && IsCandidate(run));
+        var rounds = _runs.Made.Where(run => run.Context.Round.Name == "leader_kill" && IsCandidate(run));
         var kills = rounds.Take(1..4).Select(run => run.CompileFaults().Faults[0]);
         Assert.Equal([5_250, 7_550, 5_250], kills.Select(kill => (kill.HealAtNanos - kill.AtNanos) / 1_000_000));
     }
@@ -82,14 +82,14 @@ public sealed partial class GateExecutorTests
         _runs.Change = summary =>
         {
             var run = _runs.Made[^1];
-            var isSlower = run.Context.Round == RoundKind.Main && IsCandidate(run) == (AttemptOf(run) % 2 == 1);
+            var isSlower = run.Context.Round.Name == "main" && IsCandidate(run) == (AttemptOf(run) % 2 == 1);
             first ??= summary;
             return first with { Bytes = first.Bytes with { CpuMicrosPerOperation = isSlower ? 120 : 100 } };
         };
 
         await GateAsync(WithoutCounters, _ => [], "--kill=0", "--soak=0s", "--allow=connections=off", "--budget=230s");
 
-        var main = _runs.Made.Where(run => run.Context.Round == RoundKind.Main && IsCandidate(run));
+        var main = _runs.Made.Where(run => run.Context.Round.Name == "main" && IsCandidate(run));
         Assert.Equal([2, 2, 2, 2, 6, 6], main.Select(run => run.Load.DurationNanos / 1_000_000_000));
     }
 }

@@ -110,14 +110,14 @@ public sealed partial class GateExecutorTests : IDisposable
         _runs.Change = summary =>
         {
             first ??= summary with { Footprint = new Footprint(1) { LoadedRssBytes = 100_000_000 } };
-            var writes = _runs.Made[^1].Context.Round == RoundKind.Leak ? 5_000_000 : 50_000;
+            var writes = _runs.Made[^1].Context.Round.Name == "leak" ? 5_000_000 : 50_000;
             return first with { Check = first.Check with { AcknowledgedWrites = writes } };
         };
         _runs.Samples = run => [.. run.Nodes.Select(row => row with { RssBytes = lateMegabytes * 1_000_000 / 5 })];
 
         Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=20m", rate));
 
-        var made = _runs.Made.FindAll(run => run.Context.Round == RoundKind.Leak);
+        var made = _runs.Made.FindAll(run => run.Context.Round.Name == "leak");
         Assert.Equal((2 * leakRounds, soaks), (made.Count, _runs.Made.Count(IsSoakOfCandidate)));
         Assert.All(made, run => Assert.True(run is { Context.Slices: null, Load.Shape.IsPaced: false }));
     }
@@ -145,7 +145,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
         await GateAsync(WithoutCounters, _ => [], "--kill=0", "--budget=3m", option);
 
-        var counted = _runs.Made.Where(run => run.Context.Round is RoundKind.Main or RoundKind.Saturation);
+        var counted = _runs.Made.Where(run => run.Context.Round.Name is "main" or "saturation");
         Assert.Equal([warmupMillis], counted.Select(run => run.Load.WarmupNanos / 1_000_000).Distinct());
     }
 
@@ -162,12 +162,12 @@ public sealed partial class GateExecutorTests : IDisposable
         _runs.Change = summary =>
         {
             first ??= summary;
-            if (_runs.Made[^1].Context.Round != RoundKind.Soak)
+            if (_runs.Made[^1].Context.Round.Name != "soak")
             {
                 return isSideBySide ? first with { Slices = new(40, 50_000_000, 0) } : first;
             }
 
-            return _runs.Made.Count(run => run.Context.Round == RoundKind.Soak) > 1 ? first : first with
+            return _runs.Made.Count(run => run.Context.Round.Name == "soak") > 1 ? first : first with
             {
                 Disturbance = isSideBySide ? null : new(2, 1, 0, [new(0, disturbedSeconds * 1_000_000_000, 1, 0)]),
                 Operations = [.. first.Operations.Select(each => each with { LatencyP999Us = tailMillis * 1000 })],
@@ -243,8 +243,8 @@ public sealed partial class GateExecutorTests : IDisposable
 
         CauseKind[] Causes(RunRequest run)
         {
-            var attempt = (_runs.Made.Count(each => each.Context.Round == RoundKind.Main) - 1) / 2;
-            var isLate = run.Context.Round == RoundKind.Main && IsCandidate(run) == isCandidateLate && attempt % 2 == 0;
+            var attempt = (_runs.Made.Count(each => each.Context.Round.Name == "main") - 1) / 2;
+            var isLate = run.Context.Round.Name == "main" && IsCandidate(run) == isCandidateLate && attempt % 2 == 0;
             return isLate ? [CauseKind.LoadLate] : [];
         }
     }
@@ -258,7 +258,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(exitCode, await GateAsync(
             WithoutCounters,
-            run => run.Context.Round == RoundKind.LeaderKill && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
+            run => run.Context.Round.Name == "leader_kill" && (both || IsCandidate(run)) ? [CauseKind.LoadShed] : [],
             "--strategy=raft"));
         Assert.Equal(both, Read("gate.md").Contains("the primary's kill", StringComparison.Ordinal));
     }
@@ -272,8 +272,8 @@ public sealed partial class GateExecutorTests : IDisposable
 
         CauseKind[] Causes(RunRequest run)
         {
-            var isRepeat = _runs.Made.Count(each => each.Context.Round == run.Context.Round) > 2;
-            return run.Context.Round == RoundKind.Connections && isRepeat ? [CauseKind.LoadShed] : [];
+            var isRepeat = _runs.Made.Count(each => each.Context.Round.Name == run.Context.Round.Name) > 2;
+            return run.Context.Round.Name == "connections" && isRepeat ? [CauseKind.LoadShed] : [];
         }
     }
 
@@ -284,7 +284,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
         Assert.Equal(ExitCodes.Ok, await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--budget=161s"));
         Assert.Equal(
-            [RoundKind.LeaderKill, RoundKind.Soak], _runs.Made[^4..].Select(run => run.Context.Round).Distinct());
+            ["leader_kill", "soak"], _runs.Made[^4..].Select(run => run.Context.Round.Name).Distinct());
     }
 
     [Theory]
@@ -317,7 +317,7 @@ public sealed partial class GateExecutorTests : IDisposable
     {
         await GateAsync(WithoutCounters, _ => [], "--strategy=raft", "--allow=leader-stall=off", "--allow=connections=off");
 
-        Assert.DoesNotContain(_runs.Made, run => run.Context.Round is RoundKind.LeaderKill or RoundKind.Connections);
+        Assert.DoesNotContain(_runs.Made, run => run.Context.Round.Name is "leader_kill" or "connections");
     }
 
     [Theory]
@@ -351,7 +351,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
         await GateAsync(WithoutCounters, _ => [], "--soak=0s", "--allow=recovery=off", "--allow=connections=off");
 
-        var last = _runs.Made.Last(run => run.Context.Round == RoundKind.Kill);
+        var last = _runs.Made.Last(run => run.Context.Round.Name == "kill");
         Assert.Equal(loadMillis * 1_000_000, last.Load.DurationNanos - last.CompileFaults().Faults[0].HealAtNanos);
     }
 
@@ -363,7 +363,7 @@ public sealed partial class GateExecutorTests : IDisposable
 
     private static bool IsCandidate(RunRequest run) => Path.GetFileName(run.Place.NodeProgram) == "new";
 
-    private static bool IsSoakOfCandidate(RunRequest run) => run.Context.Round == RoundKind.Soak && IsCandidate(run);
+    private static bool IsSoakOfCandidate(RunRequest run) => run.Context.Round.Name == "soak" && IsCandidate(run);
 
     private string Read(string name) =>
         File.ReadAllText(Directory.GetFiles(_runs.Root, name, SearchOption.AllDirectories).Single());

@@ -43,7 +43,7 @@ public sealed class OmissionTests : IDisposable
         await CompareExecutor.ExecuteAsync(_cli.Comparison!, _runs.Host(_ => []));
         var made = Directory.GetDirectories(_runs.Root, "*Z-raft-*");
         var soak = RunDirectory.Open(made[0]);
-        soak.Write(soak.ReadManifest() with { Round = RoundKind.Soak });
+        soak.Write(soak.ReadManifest() with { Round = "soak" });
 
         var result = CurveReport.Write([new RunGroup("all", made)], SeriesDirectory, summary => summary, painter: null);
 

@@ -2,7 +2,7 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Rounds;
-using Testbed.Judging;
+using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Runs;
@@ -22,7 +22,7 @@ public sealed class RoundTests : IDisposable
     private double _idleCpus;
     private bool _isVerbose = true;
 
-    private List<RunRequest> Main => _runs.Made.FindAll(run => run.Context.Round == RoundKind.Main);
+    private List<RunRequest> Main => _runs.Made.FindAll(run => run.Context.Round.Name == "main");
 
     public void Dispose()
     {
@@ -71,7 +71,7 @@ public sealed class RoundTests : IDisposable
     {
         Assert.Equal(0, await CompareAsync("--kill", "2", "--budget", "1h"));
 
-        var victims = _runs.Made.Where(run => run is { Context.Round: RoundKind.Kill, System.Name: "raft" })
+        var victims = _runs.Made.Where(run => run is { Context.Round.Name: "kill", System.Name: "raft" })
             .Select(run => string.Join(' ', run.CompileFaults().Faults.Take(2).Select(fault => fault.Target)));
         Assert.Equal([new("follower leader", 8), new("follower follower", 3)], victims.CountBy(text => text));
         Assert.All(Main, run => Assert.True(run.Faults.Request.IsEmpty));
@@ -84,9 +84,9 @@ public sealed class RoundTests : IDisposable
     public void The_leader_is_killed_as_often_as_the_cluster_can_recover_in_a_round(long waveMillis, int waves)
     {
         RunRequest run = new TestRun { Strategy = "raft", Faults = new() { Kill = 2 } };
-        var plan = new RoundPlan([run, run], ["a", "b"]) { WaveNanos = waveMillis * 1_000_000 };
+        var plan = new RoundPlan([run, run], ["a", "b"], RoundKinds.OfComparison) { WaveNanos = waveMillis * 1_000_000 };
 
-        var shaped = plan.Shape(run, RoundKind.Kill, index: 1);
+        var shaped = plan.Shape(run, plan.Kills!.Kind, index: 1);
 
         var kills = shaped.CompileFaults().Faults.Chunk(2);
         Assert.Equal(Enumerable.Repeat("leader", waves), kills.Select(wave => wave[1].Target.ToString()));
@@ -102,7 +102,7 @@ public sealed class RoundTests : IDisposable
 
         await CompareAsync("--kill", "1", "--kill-role", role, "--budget", "121s", "--soak", "0s");
 
-        var kills = _runs.Made.FindAll(run => run is { Context.Round: RoundKind.Kill, Context.Slices: null });
+        var kills = _runs.Made.FindAll(run => run is { Context.Round.Name: "kill", Context.Slices: null });
         Assert.Equal((2 * 1, 2 * 4), (Main.Count, kills.Count));
         Assert.Equal([role], kills.SelectMany(run => run.CompileFaults().Faults).Select(f => $"{f.Target}").Distinct());
     }
@@ -140,7 +140,7 @@ public sealed class RoundTests : IDisposable
         await CompareAsync("--kill", "1", "--budget", "1s");
 
         Assert.Equal(
-            [RoundKind.Trial, RoundKind.Main, RoundKind.Kill], _runs.Made.Select(run => run.Context.Round).Distinct());
+            ["trial", "main", "kill"], _runs.Made.Select(run => run.Context.Round.Name).Distinct());
     }
 
     [Theory]
@@ -175,7 +175,7 @@ public sealed class RoundTests : IDisposable
         string option, double idleCpus, CauseKind? ofTrial)
     {
         _idleCpus = idleCpus;
-        _causes = run => run.Context.Round == RoundKind.Trial && ofTrial is { } cause ? [cause] : [];
+        _causes = run => run.Context.Round.Name == "trial" && ofTrial is { } cause ? [cause] : [];
 
         Assert.Equal(0, await CompareAsync("--budget", "1s", option));
 
@@ -213,18 +213,18 @@ public sealed class RoundTests : IDisposable
 
         Assert.Equal(ExitCodes.Missed, await CompareAsync("--budget", "1h", "--fail-on", "write-p50>+200%"));
 
-        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round == RoundKind.Soak));
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round.Name == "soak"));
         Assert.Contains("caution: ECC has a p50 of 600 ms in real time", _runs.Output, StringComparison.Ordinal);
     }
 
     [Fact]
     public async Task A_backlog_that_does_not_come_again_leaves_the_slices_in_force()
     {
-        _hasBacklog = run => run.Context.Round == RoundKind.Soak && _runs.Made.Count <= 6;
+        _hasBacklog = run => run.Context.Round.Name == "soak" && _runs.Made.Count <= 6;
 
         Assert.Equal(0, await CompareAsync("--budget", "1h"));
 
-        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round == RoundKind.Soak));
+        Assert.Equal(2 * 2, _runs.Made.Count(run => run.Context.Round.Name == "soak"));
         Assert.All(Main, run => Assert.NotNull(run.Context.Slices));
     }
 

@@ -18,6 +18,9 @@ public sealed class WorkloadListTests : IDisposable
     private readonly CliRun _cli = new();
     private Func<RunRequest, CauseKind[]> _causes = _ => [];
 
+    /// <summary>The factor by which slices raise ECC's peak.</summary>
+    private double _slicedPeak = 1;
+
     private string DirectoryPath => Assert.Single(Directory.GetDirectories(_runs.Root, "compare-*"));
 
     private IReadOnlyList<SweepCsvRow> Rows => CsvRows.Read<SweepCsvRow>(Path.Combine(DirectoryPath, "sweep.csv"));
@@ -37,13 +40,13 @@ public sealed class WorkloadListTests : IDisposable
         {
             Assert.InRange(runs.Count(), 34, 36);
             Assert.Equal(
-                [RoundKind.Main, RoundKind.Trial, RoundKind.Kill, RoundKind.Saturation, RoundKind.Soak],
-                runs.Select(run => run.Context.Round).Distinct().Order());
-            var victims = runs.Where(run => run is { Context.Round: RoundKind.Kill, System.Name: "raft" })
+                ["kill", "main", "saturation", "saturation_soak", "soak", "trial"],
+                runs.Select(run => run.Context.Round.Name).Distinct().Order());
+            var victims = runs.Where(run => run is { Context.Round.Name: "kill", System.Name: "raft" })
                 .Select(run => run.CompileFaults().Faults[1].Target.Word);
             Assert.Equal(["primary", "primary", "replica", "primary", "replica"], victims.Take(5));
         });
-        Assert.All(_runs.Made.Where(run => run.Context.Round == RoundKind.Saturation), run =>
+        Assert.All(_runs.Made.Where(run => run.Context.Round.Name == "saturation"), run =>
             Assert.Equal((false, 256), (run.Load.Shape.IsPaced, run.Load.Clients)));
     }
 
@@ -55,9 +58,9 @@ public sealed class WorkloadListTests : IDisposable
         var answer = Regex.Replace(_runs.Output.Split("\n\n")[0], @"\s+", " ");
         Assert.StartsWith("ECC is better in stored bytes (3.0x). Raft is better in ", answer, StringComparison.Ordinal);
         Assert.Contains("median insert latency (2.0x)", answer, StringComparison.Ordinal);
-        Assert.InRange(answer.Split(' ').Length, 1, OverviewAnswer.MaxWords);
-        Assert.Matches(@"(?m)^updates p50 .* 2\.00x worse$", _runs.Output);
-        Assert.Matches(@"(?m)^inserts p50 .* 2\.00x worse$", _runs.Output);
+        Assert.InRange(answer.Split(' ').Length, 1, ComparisonAnswer.MaxWords);
+        Assert.Matches(@"(?m)^updates p50 .* 2\.00x .* worse$", _runs.Output);
+        Assert.Matches(@"(?m)^inserts p50 .* 2\.00x .* worse$", _runs.Output);
         Assert.DoesNotMatch("(?m)^goodput", _runs.Output);
         Assert.All(Rows.Where(row => row is { Metric: "insert_latency_p50_us", Label: "ECC", FirstValue: "d" }), row =>
             Assert.Equal(("worse", 2.0), (row.Change, Math.Round(row.Ratio!.Value, 2))));
@@ -84,25 +87,25 @@ public sealed class WorkloadListTests : IDisposable
     [Fact]
     public async Task A_redrawn_report_has_the_same_verdicts_and_cautions()
     {
-        _causes = run => run.Context.Round == RoundKind.Saturation && run.Data.WorkloadName == "d"
+        _causes = run => run.Context.Round.Name == "saturation" && run.Data.WorkloadName == "d"
             ? [CauseKind.NodeEnded] : [];
         await CompareAsync("--workload", "a,d");
         var rows = Rows;
         var text = File.ReadAllText(Path.Combine(DirectoryPath, "sweep.txt"));
 
-        var again = SweepReport.Rewrite(DirectoryPath, painter: null)!;
+        var again = ComparisonReport.Rewrite(DirectoryPath, painter: null)!;
 
         Assert.Equal(rows, Rows);
         Assert.Equal(text, again.Text);
     }
 
     [Theory]
-    [InlineData(RoundKind.Saturation, ExitCodes.Ok, "the rounds at saturation ended early")]
-    [InlineData(RoundKind.Trial, ExitCodes.Void, "Workload a has no usable runs")]
-    [InlineData(RoundKind.Main, ExitCodes.Void, "Workload a has no usable runs")]
-    public async Task A_workload_whose_round_fails_is_named_and_the_others_go_on(RoundKind kind, int exitCode, string words)
+    [InlineData("saturation", ExitCodes.Ok, "the rounds at saturation ended early")]
+    [InlineData("trial", ExitCodes.Void, "no usable run for Raft, workload a; ECC, workload a")]
+    [InlineData("main", ExitCodes.Void, "no usable run for Raft, workload a; ECC, workload a")]
+    public async Task A_workload_whose_round_fails_is_named_and_the_others_go_on(string kind, int exitCode, string words)
     {
-        _causes = run => run.Context.Round == kind && run.Data.WorkloadName == "a" ? [CauseKind.NodeEnded] : [];
+        _causes = run => run.Context.Round.Name == kind && run.Data.WorkloadName == "a" ? [CauseKind.NodeEnded] : [];
 
         Assert.Equal(exitCode, await CompareAsync("--workload", "a,d"));
 
@@ -111,11 +114,11 @@ public sealed class WorkloadListTests : IDisposable
     }
 
     [Theory]
-    [InlineData(RoundKind.Main)]
-    [InlineData(RoundKind.Saturation)]
-    public async Task A_wrong_answer_in_any_round_ends_all_workloads(RoundKind kind)
+    [InlineData("main")]
+    [InlineData("saturation")]
+    public async Task A_wrong_answer_in_any_round_ends_all_workloads(string kind)
     {
-        _causes = run => run.Context.Round == kind ? [CauseKind.PromiseBroken] : [];
+        _causes = run => run.Context.Round.Name == kind ? [CauseKind.PromiseBroken] : [];
 
         Assert.Equal(ExitCodes.Invalid, await CompareAsync("--workload", "a,d"));
         Assert.All(_runs.Made, run => Assert.Equal("a", run.Data.WorkloadName));
@@ -139,10 +142,10 @@ public sealed class WorkloadListTests : IDisposable
         await CompareAsync("--workload", "a,d");
         var saved = SavedSweep.Read(DirectoryPath)!.Value;
 
-        var pair = new SweepModel(saved.Plan, saved.Runs, new ComparisonRules()).Pairs[0];
+        var pair = new ComparisonModel(saved.Plan, saved.Runs, new ComparisonRules()).Pairs[0];
 
         var families = pair.Outcomes.Where(outcome => !outcome.Metric.IsCounted)
-            .ToLookup(outcome => OverviewRow.Of(pair.MetricOf(outcome), pair) is not null);
+            .ToLookup(outcome => RoundMetrics.ChoosesStore(pair.MetricOf(outcome), pair.Baseline[0]));
         Assert.Equal(0.05, families[true].Sum(outcome => 1 / outcome.Needed), 6);
         Assert.Equal(0.05, families[false].Sum(outcome => 1 / outcome.Needed), 6);
     }
@@ -159,16 +162,51 @@ public sealed class WorkloadListTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--kill=2", "a-raft-ecc")]
-    [InlineData("--kill=2 --repeat=1", "a-raft-ecc")]
-    [InlineData("--kill=0", "a")]
-    public async Task Each_comparison_keeps_its_released_directory_also_when_it_is_redrawn(string options, string name)
+    [InlineData("--kill=2")]
+    [InlineData("--kill=2 --repeat=1")]
+    [InlineData("--kill=0")]
+    public async Task Each_workload_has_one_directory_also_when_it_is_redrawn(string options)
     {
         await CompareAsync(["--workload", "a,d", .. options.Split(' ')]);
 
-        SweepReport.Rewrite(DirectoryPath, painter: null);
+        ComparisonReport.Rewrite(DirectoryPath, painter: null);
 
-        Assert.Equal(name, Path.GetFileName(Assert.Single(Directory.GetDirectories(DirectoryPath, "a*"))));
+        Assert.Equal("a", Path.GetFileName(Assert.Single(Directory.GetDirectories(DirectoryPath, "a*"))));
+    }
+
+    [Fact]
+    public async Task A_peak_that_only_slices_reach_is_measured_again_in_whole_runs_and_the_other_rows_keep_theirs()
+    {
+        _slicedPeak = 2;
+
+        await CompareAsync("--workload", "a,d", "--budget", "20m");
+
+        Assert.Contains("caution: ECC has a goodput of", _runs.Output, StringComparison.Ordinal);
+        Assert.All(Rows.Where(row => row is { Metric: "saturated_goodput_per_s", Label: "ECC" }), row =>
+            Assert.Equal(1, row.Ratio!.Value, tolerance: 0.05));
+        Assert.All(_runs.Made.Where(run => run.Context.Round.IsMain), run => Assert.NotNull(run.Context.Slices));
+    }
+
+    [Fact]
+    public async Task The_method_gives_the_peak_in_real_time_and_an_unchecked_peak_gets_a_caution()
+    {
+        await CompareAsync("--workload", "a,d", "--verbose");
+        Assert.Matches(@"peak: Raft reached [\d,]+/s in real time and [\d,]+/s in slices; ECC", _runs.Output);
+        Assert.DoesNotContain("can hide a backlog", _runs.Output, StringComparison.Ordinal);
+
+        await CompareAsync("--workload", "a,d", "--soak", "0s");
+        Assert.Contains("time slices at saturation can hide a backlog", _runs.Output, StringComparison.Ordinal);
+    }
+
+    [Theory]
+    [InlineData("--budget=10m", "Only stalls, catching up and degraded rows come from runs with faults.")]
+    [InlineData("--duration=20s", "The other rows include the faults, except peak throughput.")]
+    [InlineData("--repeat=1", "The other rows include the faults. ")]
+    public async Task The_note_on_the_stall_says_which_rows_had_faults(string option, string words)
+    {
+        await CompareAsync("--workload", "a,d", "--kill", "2", option);
+
+        Assert.Contains(words, Regex.Replace(_runs.Output, @"\s+", " "), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -176,7 +214,7 @@ public sealed class WorkloadListTests : IDisposable
     {
         Assert.Equal(0, await _cli.Run("compare", "--side", "redis://a:1", "--side", "redis://b:1", "--workload", "a,b"));
 
-        Assert.All(_cli.Comparison!.Rounds, plan => Assert.DoesNotContain(RoundKind.Saturation, plan.Kinds));
+        Assert.All(_cli.Comparison!.Rounds, plan => Assert.DoesNotContain(plan.Kinds, kind => kind.Load.IsAtPeak));
     }
 
     [Theory]
@@ -200,14 +238,14 @@ public sealed class WorkloadListTests : IDisposable
     public async Task The_count_in_a_file_removes_no_round_of_a_gate()
     {
         File.WriteAllText(Path.Combine(_cli.DirectoryPath, "mine"), "recordcount=1000\noperationcount=1000\n");
-        List<RoundKind[]> kinds = [];
+        List<string[]> kinds = [];
         foreach (var workload in (string[])["a", "mine"])
         {
             Assert.Equal(0, await _cli.Run("gate", "--system", "raft", "--baseline", "git:main", "-P", workload));
-            kinds.Add([.. _cli.Gate!.RoundsOf(_cli.Gate.Run, _cli.Gate.Run).Kinds]);
+            kinds.Add([.. _cli.Gate!.RoundsOf(_cli.Gate.Run, _cli.Gate.Run).Kinds.Select(kind => kind.Name)]);
         }
 
-        Assert.Contains(RoundKind.Saturation, kinds[0]);
+        Assert.Contains("saturation", kinds[0]);
         Assert.Equal(kinds[0], kinds[1]);
     }
 
@@ -216,11 +254,17 @@ public sealed class WorkloadListTests : IDisposable
     {
         _runs.Shape = (run, number) => new FakeRun(number)
         {
-            Seconds = 2, Kills = 0, Strategy = run.System.Name, Slowness = run.System.Name == "ecc" ? 2 : 1,
+            Seconds = 2, Kills = run.Faults.Request.IsEmpty ? 0 : 1,
+            Strategy = run.System.Name, Slowness = run.System.Name == "ecc" ? 2 : 1,
             WriteOperation = run.Data.WorkloadName == "d" ? "insert" : "update",
         };
+        _runs.Faults = new FakeRun { Seconds = 2, Kills = 1 }.Build().Faults;
         _runs.Change = summary => summary with
         {
+            Operations = _runs.Made[^1] is { System.Name: "ecc", Context: { Round.Load.IsAtPeak: true, Slices: not null } }
+                ? [.. summary.Operations.Select(each => each with { GoodputPerSecond = _slicedPeak * each.GoodputPerSecond })]
+                : summary.Operations,
+            Faults = [.. summary.Faults.Select(kill => kill with { WriteStallNs = 50_000_000 })],
             Slices = _runs.Made[^1].Context.Slices is null ? null : new SliceMetrics(40, 50_000_000, 0),
         };
         words = words.Contains("--systems") ? words : ["--systems", "raft,ecc", .. words];

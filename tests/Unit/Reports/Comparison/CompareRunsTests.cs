@@ -40,7 +40,7 @@ public sealed class CompareRunsTests : IDisposable
         ComparisonResult result = Write([a], [b], s => s with { ExitCode = 1, VerdictReason = "too slow" });
         Assert.Equal([1, 1], result.Runs.Select(r => r.ExitCode));
         Wording.HoldLine(result.Text, "LIMIT MISSED");
-        Wording.HoldLine(result.Text, "problems");
+        Assert.StartsWith("NOT ALL RUNS ARE GOOD", result.Line, StringComparison.Ordinal);
         string page = File.ReadAllText(Path.Combine(_temporary.In("compared"), "index.html"));
         Assert.Contains("<div class=\"verdict open\"><b>NOT ALL RUNS ARE GOOD</b>", page,
             StringComparison.Ordinal);
@@ -58,10 +58,10 @@ public sealed class CompareRunsTests : IDisposable
                 Operations = [.. silent.Summary.Operations.Select(o => o with { Failed = o.Ok, Ok = 0 })],
             },
         };
-        Assert.Equal(("NOT ALL RUNS ARE GOOD", Look.Open), Model([good], [silent]).Banner);
-        Assert.Equal(("", null), Model([good], [new FakeRun { Seconds = 3 }.Build()]).Banner);
+        Assert.Equal(("NOT ALL RUNS ARE GOOD", Look.Open), PairReport.Banner(Model([good], [silent])));
+        Assert.Equal(("", null), PairReport.Banner(Model([good], [new FakeRun { Seconds = 3 }.Build()])));
         RunData invalid = new FakeRun { Seconds = 3, Verdict = VerdictKind.Invalid }.Build();
-        Assert.Equal(Look.Bad, Model([good], [invalid]).Banner.Look);
+        Assert.Equal(Look.Bad, PairReport.Banner(Model([good], [invalid])).Look);
     }
 
     [Theory]
@@ -88,15 +88,14 @@ public sealed class CompareRunsTests : IDisposable
     {
         RunData[] before = [.. Enumerable.Range(0, 4).Select(i => Run(i, cpu: 60 + (0.1 * i)))];
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Run(i + 10, cpu: 81 + (0.1 * i)))];
-        ComparisonModel model = Model(before, after);
+        PairedRuns model = Model(before, after);
 
         Assert.Equal(["cpu_us_per_op", "goodput_per_s", "read_latency_p50_us", "read_latency_p99_us",
             "update_latency_p50_us", "update_latency_p99_us"],
             model.Outcomes.Where(o => o.Metric.IsPrimary).Select(o => o.Metric.Key));
         Assert.Equal(Metrics.BusiestNodeCpu, model.Outcomes[1].Metric.Key);
-        Assert.Equal(model.FirstSight, model.Outcomes.Where((_, i) => i != 1).Take(model.FirstSight.Count));
-        Wording.Hold(CompareText.Headline(model));
-        Wording.Hold(CompareText.Headline(Model(before, before)));
+        Wording.Hold(PairReport.Answer(model));
+        Wording.Hold(PairReport.Answer(Model(before, before)));
     }
 
     [Fact]
@@ -108,8 +107,8 @@ public sealed class CompareRunsTests : IDisposable
                 run with { Summary = run.Summary with { Instrument = new InstrumentMetrics(client, null, null) } }),
         ];
 
-        Assert.StartsWith("candidate is worse than baseline in CPU per operation (1.29x).",
-            CompareText.Headline(Model(Side(126, 99), Side(121, 169))), StringComparison.Ordinal);
+        Assert.StartsWith("baseline is better in CPU per operation (1.29x).",
+            PairReport.Answer(Model(Side(126, 99), Side(121, 169))), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -130,12 +129,11 @@ public sealed class CompareRunsTests : IDisposable
         RunData[] raft = Side("raft", [1000, 1000, 1000]);
         RunData[] ecc = Side("ecc", [2000, 1000, 4000]);
 
-        string headline = CompareText.Headline(isEccBaseline ? Model(ecc, raft) : Model(raft, ecc));
+        string headline = PairReport.Answer(isEccBaseline ? Model(ecc, raft) : Model(raft, ecc));
 
-        Assert.DoesNotMatch("^(ECC|Raft) is ", headline);
-        Assert.Contains("stored bytes", headline, StringComparison.Ordinal);
-        Assert.Contains("The largest undecided difference in favour of Raft is in bytes between sites per op "
-            + (isEccBaseline ? "(0.50x)" : "(2.00x)"), headline, StringComparison.Ordinal);
+        Assert.StartsWith("ECC is better in stored bytes (3.0x). ", headline, StringComparison.Ordinal);
+        Assert.Contains("The largest undecided difference in favour of Raft is in bytes between sites per op (2.0x).",
+            headline, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -148,14 +146,14 @@ public sealed class CompareRunsTests : IDisposable
             return run with { Nodes = [.. run.Nodes.Select(row => row with { Role = RoleOf(row) })] };
         }
 
-        ComparisonModel model = Model(
+        PairedRuns model = Model(
             [.. Enumerable.Range(0, 5).Select(i => Killed(i, "raft", hitsLeader: i < 2))],
             [.. Enumerable.Range(0, 5).Select(i => Killed(i, "ecc", hitsLeader: null))]);
 
         Assert.Equal(2, model.Find("leader_write_stall_us")!.Pairs);
         Assert.Equal(3, model.Find("follower_write_stall_us")!.Pairs);
         Assert.Null(model.Find("write_stall_us"));
-        Assert.Equal(5, ComparisonDocument.Rows(model).Count(row => row.Metric == "write_stall_us"));
+        Assert.Equal(5, ComparisonFiles.Rows(model).Count(row => row.Metric == "write_stall_us"));
     }
 
     [Fact]
@@ -164,10 +162,10 @@ public sealed class CompareRunsTests : IDisposable
         static RunData[] Side(int seed)
         {
             RunData killed = Run(seed + 1, cpu: 90);
-            return [Run(seed, cpu: 60), killed with { Manifest = killed.Manifest with { Round = RoundKind.Kill } }];
+            return [Run(seed, cpu: 60), killed with { Manifest = killed.Manifest with { Round = "kill" } }];
         }
 
-        ComparisonRow[] rows = [.. ComparisonDocument.Rows(Model(Side(0), Side(10)))];
+        ComparisonRow[] rows = [.. ComparisonFiles.Rows(Model(Side(0), Side(10)))];
 
         Assert.Equal(90, rows.Single(row => row.Metric == "cpu_us_per_op").Baseline);
         Assert.Equal(60, rows.Single(row => row.Metric == "healthy_cpu_us_per_op").Baseline);
@@ -178,10 +176,10 @@ public sealed class CompareRunsTests : IDisposable
     public void A_useless_interval_does_not_set_the_scale_of_the_chart()
     {
         RunData[] before = [.. Enumerable.Range(0, 3).Select(i => Run(2 * i, cpu: 60))];
-        ComparisonModel model = Model(before, [Run(0, cpu: 6), Run(2, cpu: 60), Run(4, cpu: 600)]);
+        PairedRuns model = Model(before, [Run(0, cpu: 6), Run(2, cpu: 60), Run(4, cpu: 600)]);
 
         Assert.True(model.Outcomes[0].RatioInterval!.Value.Low < 0.001);
-        Assert.InRange(Math.Pow(10, RatioChart.Of(model).Panels[0].X.Min), 0.4, 0.5);
+        Assert.InRange(Math.Pow(10, PairReport.Charts(model).First().Panels[0].X.Min), 0.4, 0.5);
     }
 
     [Fact]
@@ -190,7 +188,7 @@ public sealed class CompareRunsTests : IDisposable
         RunData[] before = [.. Enumerable.Range(0, 4).Select(i => Run(i, cpu: 60 + (0.1 * i)))];
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Run(i + 10, cpu: 81 + (0.1 * i)))];
         FailState[] Judge(int pairs, params string[] rules) =>
-            [.. new ComparisonModel(before[..pairs], after[..pairs], new ComparisonRules
+            [.. new PairedRuns(before[..pairs], after[..pairs], new ComparisonRules
             {
                 FailOn = [.. rules.Select(r => FailRule.Parse(r)!)],
             }).Fails.Select(f => f.State)];
@@ -207,14 +205,14 @@ public sealed class CompareRunsTests : IDisposable
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Slowed(i + 10, 2))];
         const string enough = "; 4 pairs would decide them (compare --repeat 4).";
 
-        ComparisonModel three = Model(before[..3], after[..3]);
-        Wording.Hold(CompareText.Headline(three));
-        Assert.Contains(CompareText.Notes(three), note => note.EndsWith(enough, StringComparison.Ordinal));
-        Assert.Contains(enough, MarkdownWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
-        Assert.Contains(enough, HtmlWriter.Write(ComparisonDocument.Of(three)), StringComparison.Ordinal);
+        PairedRuns three = Model(before[..3], after[..3]);
+        Wording.Hold(PairReport.Answer(three));
+        Assert.Contains(ComparisonNotes.Method(ComparisonModel.Of(three)), note => note.EndsWith(enough, StringComparison.Ordinal));
+        Assert.Contains(enough, MarkdownWriter.Write(PairReport.Whole(three)), StringComparison.Ordinal);
+        Assert.Contains(enough, HtmlWriter.Write(PairReport.Whole(three)), StringComparison.Ordinal);
 
-        ComparisonModel four = Model(before, after);
-        Wording.Hold(CompareText.Headline(four));
+        PairedRuns four = Model(before, after);
+        Wording.Hold(PairReport.Answer(four));
         Assert.Null(four.PairsNeeded);
 
         static RunData Slowed(int run, double slowness)
@@ -231,16 +229,16 @@ public sealed class CompareRunsTests : IDisposable
         RunData[] after = [.. Enumerable.Range(0, 4).Select(i => Run(i + 10, cpu: 81 + (0.1 * i)))];
         ComparisonRules rules = new() { FailOn = [FailRule.Parse("node-cpu>+20%")!] };
 
-        ComparisonModel failed = new(before, after, rules);
-        Assert.Equal(("FAILED", Look.Bad), failed.Banner);
-        Assert.EndsWith("; FAILED: node-cpu>+20%", CompareText.Headline(failed), StringComparison.Ordinal);
-        Wording.HoldLine(HtmlWriter.Write(ComparisonDocument.Of(failed)), "changed to");
+        PairedRuns failed = new(before, after, rules);
+        Assert.Equal(("FAILED", Look.Bad), PairReport.Banner(failed));
+        Assert.EndsWith(". FAILED: node-cpu>+20%", PairReport.Answer(failed), StringComparison.Ordinal);
+        Wording.HoldLine(HtmlWriter.Write(PairReport.Whole(failed)), "changed to");
         ComparisonResult result = ComparisonReport.Write(before, after, _temporary.In("compared"), false, rules);
-        Assert.Equal(CompareText.Headline(failed), result.Line);
+        Assert.Equal(PairReport.Answer(failed), result.Line);
 
-        ComparisonModel open = new(before[..1], after[..1], rules);
-        Assert.Equal(("INCONCLUSIVE", Look.Open), open.Banner);
-        Assert.EndsWith("; not decided: node-cpu>+20%", CompareText.Headline(open), StringComparison.Ordinal);
+        PairedRuns open = new(before[..1], after[..1], rules);
+        Assert.Equal(("INCONCLUSIVE", Look.Open), PairReport.Banner(open));
+        Assert.EndsWith(". Not decided: node-cpu>+20%", PairReport.Answer(open), StringComparison.Ordinal);
     }
 
     [Theory]
@@ -265,10 +263,10 @@ public sealed class CompareRunsTests : IDisposable
         RunData run = Run(0, 60);
         double?[] seconds = [secondsOfFirst, 3, 1, 0.5, 0.5];
         NodeTotals[] nodes = [.. run.Summary.Nodes.Select((node, i) => node with { CpuSeconds = seconds[i] })];
-        ComparisonModel model = Model([Run(1, 60)], [run with { Summary = run.Summary with { Nodes = nodes } }]);
+        PairedRuns model = Model([Run(1, 60)], [run with { Summary = run.Summary with { Nodes = nodes } }]);
 
         Assert.Equal(busiest, model.Find(Metrics.BusiestNodeCpu)?.CandidateValue);
-        ComparisonRow written = ComparisonDocument.Rows(model).Single(row => row.Metric == Metrics.BusiestNodeCpu);
+        ComparisonRow written = ComparisonFiles.Rows(model).Single(row => row.Metric == Metrics.BusiestNodeCpu);
         Assert.Equal(busiest, written.Candidate);
 
         // A gate judges only primary metrics and checks.
@@ -302,6 +300,6 @@ public sealed class CompareRunsTests : IDisposable
     private ComparisonResult Write(string[] left, string[] right, Func<Summary, Summary>? judge = null) =>
         ComparisonReport.Write(left, right, _temporary.In("compared"), force: false, judge);
 
-    private static ComparisonModel Model(IReadOnlyList<RunData> left, IReadOnlyList<RunData> right) =>
+    private static PairedRuns Model(IReadOnlyList<RunData> left, IReadOnlyList<RunData> right) =>
         new(left, right, new ComparisonRules());
 }

@@ -13,27 +13,32 @@ public sealed partial class ComparisonChartTests
 {
     private const long Milli = 1_000_000;
 
-    private static readonly ComparisonModel Model = new(Side("raft"), Side("ecc"), new ComparisonRules());
-    private static readonly Document Page = ComparisonDocument.Of(Model);
-
-    [Theory]
-    [InlineData("compare-timeline", "stall, Raft's primary killed", "stall, Raft's replica killed")]
-    [InlineData("compare-latency", "reads p99", "updates p99")]
-    [InlineData("compare-bytes", "stored / logical, payload")]
-    public void The_numbers_in_a_title_are_those_of_the_table(string chart, params string[] rows) => Assert.Equal(
-        rows.SelectMany(row => new[] { Cell(row, "Raft"), Cell(row, "ECC") }),
-        Measurement().Matches(ChartNamed(chart).Title).Select(match => match.Value));
+    private static readonly PairedRuns Model = new(Side("raft"), Side("ecc"), new ComparisonRules());
+    private static readonly Document Page = PairReport.Whole(Model);
 
     [Fact]
-    public void The_first_chart_repeats_eight_rows_of_the_table()
+    public void The_numbers_in_the_charts_are_those_of_the_table()
+    {
+        Assert.Equal(
+            [Cell("stored / logical, payload", "Raft"), Cell("stored / logical, payload", "ECC")],
+            Measurement().Matches(ChartNamed("compare-bytes").Title).Select(match => match.Value));
+        Assert.All(["stall, Raft's primary killed", "stall, Raft's replica killed"], row => Assert.Equal(
+            [$"Raft: {Cell(row, "Raft")}", $"ECC: {Cell(row, "ECC")}"],
+            ChartNamed("compare-costs").Panels.Single(panel => panel.Title == ChartNames.Sentence(row))
+                .Marks.OfType<TextMark>().Select(mark => mark.Text)));
+    }
+
+    [Fact]
+    public void The_first_chart_repeats_the_key_rows_of_the_table()
     {
         Panel panel = Page.Blocks.OfType<ChartBlock>().First().Chart.Panels.Single();
         string[] rows = [.. panel.Y.Ticks.Select(tick => tick.Label)];
 
         Assert.Equal(
             [
-                "stall, Raft's primary killed", "time to catch up",
-                "memory of all nodes", "node CPU per operation", "reads p50", "reads p99", "updates p50", "updates p99",
+                "stall, Raft's primary killed", "stall, Raft's replica killed", "time to catch up", "reads p50",
+                "reads p99", "updates p50", "updates p99", "node CPU per operation", "stored per data byte",
+                "memory of all nodes",
             ],
             rows);
         Assert.All(["Raft", "ECC", "ratio", "interval", "verdict"], header => Assert.Equal(
@@ -41,13 +46,14 @@ public sealed partial class ComparisonChartTests
     }
 
     [Theory]
-    [InlineData("Slowest write, Raft's primary killed", 200)]
-    [InlineData("Slowest write, Raft's replica killed", 1131)]
+    [InlineData("Raft, primary killed", 200)]
+    [InlineData("Raft, replica killed", 1131)]
     public void Kills_at_different_times_meet_at_zero(string panel, double medianMillis)
     {
-        LineMark raft = TimelinePanel(panel).Marks.OfType<LineMark>().Single(line => line.Name == "Raft");
+        LineMark raft = TimelinePanel(panel, "latency of writes").Marks.OfType<LineMark>()
+            .Single(line => line.Name == "slowest");
 
-        (double seconds, double peak) = raft.Xs.Zip(raft.Ys).MaxBy(point => point.Second);
+        (double seconds, double peak) = raft.Xs.Zip(raft.Ys).Where(point => double.IsFinite(point.Second)).MaxBy(point => point.Second);
 
         Assert.Equal(0, seconds, 1e-9);
         Assert.Equal(medianMillis, Math.Pow(10, peak) / 1000, 1.0);
@@ -56,7 +62,7 @@ public sealed partial class ComparisonChartTests
     [Fact]
     public void Random_arrivals_do_not_look_like_dips_in_goodput()
     {
-        BandMark band = TimelinePanel("Goodput, Raft's primary killed").Marks.OfType<BandMark>().First();
+        BandMark band = TimelinePanel("Raft, primary killed", "goodput, % of offered").Marks.OfType<BandMark>().First();
 
         Assert.Equal([100], band.Lows.Concat(band.Highs).Distinct());
     }
@@ -64,7 +70,7 @@ public sealed partial class ComparisonChartTests
     [Fact]
     public void Charts_page_and_terminal_count_the_same_pairs() => Assert.All(
         [
-            Page.Subtitle, PlainWriter.Write(Page, 500), PlainWriter.Write(ShortComparison.Of(Model, Page), 500),
+            Page.Subtitle, PlainWriter.Write(Page, 500), PlainWriter.Write(PairReport.Short(Model), 500),
             .. Page.Blocks.OfType<ChartBlock>().Select(block => block.Chart.Subtitle),
         ],
         text => Assert.Contains("4 pairs of runs, and 5 more with kills", text, StringComparison.Ordinal));
@@ -80,7 +86,7 @@ public sealed partial class ComparisonChartTests
         Assert.Equal(
             ["failover time", "lost writes", "killed", "measured", "nodes", "version", "election timeout"],
             table.Columns(Media.Page)[0].Cells);
-        Assert.Matches("\nkilled +its primary +1 node", PlainWriter.Write(ShortComparison.Of(Model, Page), 100));
+        Assert.Matches("\nkilled +its primary +1 node", PlainWriter.Write(PairReport.Short(Model), 100));
     }
 
     [Fact]
@@ -90,7 +96,7 @@ public sealed partial class ComparisonChartTests
         Summary last = lossy[^1].Summary;
         lossy[^1] = lossy[^1] with { Summary = last with { Check = last.Check with { LostWrites = 7 } } };
 
-        Document page = ComparisonDocument.Of(new(Side("raft"), lossy, new ComparisonRules()));
+        Document page = PairReport.Whole(new(Side("raft"), lossy, new ComparisonRules()));
 
         Assert.Contains("With ECC, acknowledged writes were lost", page.Answer, StringComparison.Ordinal);
         Assert.Matches("lost writes .* at least 7", PlainWriter.Write(page, 100));
@@ -125,23 +131,24 @@ public sealed partial class ComparisonChartTests
             ObservedNs = kill.ObservedNs - earlier, HealRequestedNs = kill.ObservedNs - earlier,
             HealedNs = kill.ObservedNs - earlier,
         };
-        RunPair pair = new(new Findings(plain with { Faults = [transfer, kill] }), new Findings(plain));
+        Findings run = new(plain with { Faults = [transfer, kill] });
 
-        AlignedRun prepared = Assert.Single(AlignedRun.Of(pair, pair.Baseline));
+        AlignedRun prepared = Assert.Single(AlignedRun.Of(run));
 
-        Assert.Equal(2, pair.Baseline.Faults.Count);
+        Assert.Equal(2, run.Faults.Count);
         Assert.Equal(10, prepared.Zero, 0.1);
     }
 
     private static Chart ChartNamed(string name) =>
         Page.Blocks.OfType<ChartBlock>().Single(block => block.Chart.Name == name).Chart;
 
-    private static Panel TimelinePanel(string title) =>
-        ChartNamed("compare-timeline").Panels.Single(panel => panel.Title == title);
+    private static Panel TimelinePanel(string title, string row) =>
+        ChartNamed("compare-timeline").Panels.Single(panel => panel.Title == title && panel.Y.Label == row);
 
     private static string Cell(string row, string header)
     {
-        List<Column> columns = ComparisonDocument.Metrics(Model, Model.Outcomes).Columns(Media.Page);
+        ComparisonModel model = ComparisonModel.Of(Model);
+        List<Column> columns = ComparisonTable.Of(model, model.Metrics).Columns(Media.Page);
         return columns.Single(column => column.Header == header).Cells[columns[0].Cells.ToList().IndexOf(row)];
     }
 
@@ -169,7 +176,7 @@ public sealed partial class ComparisonChartTests
         string leader = round < 3 ? kill.Node : "n2";
         return run with
         {
-            Manifest = run.Manifest with { Round = RoundKind.Kill, FaultPlan = plan.ToJson() },
+            Manifest = run.Manifest with { Round = "kill", FaultPlan = plan.ToJson() },
             Faults = [kill],
             Summary = run.Summary with
             {

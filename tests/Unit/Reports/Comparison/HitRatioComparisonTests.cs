@@ -9,7 +9,7 @@ public sealed class HitRatioComparisonTests
     [Fact]
     public void A_lower_hit_ratio_is_worse_and_is_among_the_metrics_that_decide()
     {
-        ComparisonModel model = new(Runs(800), Runs(600), new ComparisonRules());
+        PairedRuns model = new(Runs(800), Runs(600), new ComparisonRules());
         MetricOutcome outcome = model.Find(Metrics.HitRatio)!;
 
         Assert.Equal(MetricVerdict.Worse, outcome.Verdict);

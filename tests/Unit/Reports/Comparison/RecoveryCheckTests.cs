@@ -115,7 +115,7 @@ public sealed class RecoveryCheckTests
         FaultMetrics kill = run.Summary.Faults[0] with { ReadStallNs = 5 * Mega };
         return run with
         {
-            Manifest = run.Manifest with { Round = RoundKind.Kill },
+            Manifest = run.Manifest with { Round = "kill" },
             Summary = run.Summary with { Faults = [kill], Outages = [] },
         };
     }

@@ -66,9 +66,9 @@ public sealed class SoakCheckTests
     }
 
     [Theory]
-    [InlineData(RoundKind.Main, null)]
-    [InlineData(RoundKind.Soak, FailState.Kept)]
-    public void Only_a_soak_round_rules_out_a_leak(RoundKind kind, FailState? state)
+    [InlineData("main", null)]
+    [InlineData("soak", FailState.Kept)]
+    public void Only_a_soak_round_rules_out_a_leak(string kind, FailState? state)
     {
         RunData first = WithFootprint(Healthy, new Footprint(Second) { Handles = [new(35 * Second, 100, 50)] });
         RunData second = first with { Manifest = first.Manifest with { Round = kind } };
@@ -128,7 +128,7 @@ public sealed class SoakCheckTests
         RunData slow = WithFootprint(Healthy, new Footprint(9 * Second));
         ComparisonRules rules = new() { FailOn = [FailRule.Parse("start>+25%")!] };
 
-        ComparisonModel model = new([.. Enumerable.Repeat(Healthy, pairs)], [.. Enumerable.Repeat(slow, pairs)], rules);
+        PairedRuns model = new([.. Enumerable.Repeat(Healthy, pairs)], [.. Enumerable.Repeat(slow, pairs)], rules);
 
         Assert.Equal(state, Assert.Single(model.Fails).State);
     }
@@ -153,7 +153,7 @@ public sealed class SoakCheckTests
 
     private static FailState? Judge(Metric check, RunData baseline, RunData candidate) =>
         new CheckFinding(
-            check, check.Check!.Margin, RoundKind.Soak,
+            check, check.Check!.Margin, "soak",
             Enumerable.Repeat(new RunPair(new(baseline), new(candidate)), 5)).State;
 
     private static RunData WithWindows(Func<WindowRow, WindowRow> change) =>

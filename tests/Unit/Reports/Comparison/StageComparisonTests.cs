@@ -11,10 +11,10 @@ public sealed class StageComparisonTests
     [Fact]
     public void A_spike_is_compared_stage_by_stage_and_by_its_recovery_in_every_output()
     {
-        ComparisonModel model = Compare(VirtualRuns.Spike);
+        PairedRuns model = Compare(VirtualRuns.Spike);
 
         // The backlogs of 100 and 200 requests drain at 150 and 50 per second.
-        Dictionary<string, ComparisonRow> rows = ComparisonDocument.Rows(model).ToDictionary(row => row.Metric);
+        Dictionary<string, ComparisonRow> rows = ComparisonFiles.Rows(model).ToDictionary(row => row.Metric);
         Assert.Equal(200, rows["stage2_goodput_per_s"].Baseline!.Value, tolerance: 5);
         Assert.Equal(100, rows["stage2_goodput_per_s"].Candidate!.Value, tolerance: 5);
         Assert.Equal(2e6, rows["stage2_latency_p99_us"].Candidate!.Value, tolerance: 1e5);
@@ -22,8 +22,8 @@ public sealed class StageComparisonTests
         Assert.Equal(4e6, rows["recovery_us"].Candidate!.Value, tolerance: 1e6);
         Assert.DoesNotContain("capacity_per_s", rows.Keys);
 
-        Document whole = ComparisonDocument.Of(model);
-        string screen = PlainWriter.Write(ShortComparison.Of(model, whole));
+        Document whole = PairReport.Whole(model);
+        string screen = PlainWriter.Write(PairReport.Short(model));
         Assert.StartsWith("After the spike, baseline recovers within ", whole.Answer, StringComparison.Ordinal);
         Assert.DoesNotContain("reads p99", screen, StringComparison.Ordinal);
         foreach (string output in new[] { screen, PlainWriter.Write(whole), HtmlWriter.Write(whole) })
@@ -38,12 +38,12 @@ public sealed class StageComparisonTests
     [InlineData(160, @"^The capacity is at least 15\d/s with baseline, and (9\d|10\d)/s with candidate\.", false)]
     public void A_capacity_is_compared_only_if_the_ramp_found_it(int peak, string opening, bool hasRatio)
     {
-        ComparisonModel model = Compare($"--rate=0..{peak} for 20s");
+        PairedRuns model = Compare($"--rate=0..{peak} for 20s");
 
-        Assert.Matches(opening, CompareText.Headline(model));
+        Assert.Matches(opening, PairReport.Answer(model));
         Assert.Equal(hasRatio, model.Find(StageFigures.Capacity)?.Ratio is not null);
     }
 
-    private static ComparisonModel Compare(string rate) =>
+    private static PairedRuns Compare(string rate) =>
         new([VirtualRuns.OfQueue(5, 1, rate)], [VirtualRuns.OfQueue(10, 1, rate)], new ComparisonRules());
 }

@@ -107,7 +107,7 @@ public sealed class GateLeakTests
         int baseline, int candidate, int writes, int soaks, FailState state)
     {
         GateSeries series = Series(new(0.1), 220, 220, soaks);
-        series.Add(new(Grown(RoundKind.Leak, baseline, writes), Grown(RoundKind.Leak, candidate, writes)));
+        series.Add(new(Grown("leak", baseline, writes), Grown("leak", candidate, writes)));
 
         Assert.Equal(state, Growth(series).State);
     }
@@ -123,20 +123,20 @@ public sealed class GateLeakTests
 
         for (int i = 0; i < rounds; i++)
         {
-            series.Add(new(Grown(RoundKind.Leak, 240, 400_000), Grown(RoundKind.Leak, 1_400, 400_000)));
+            series.Add(new(Grown("leak", 240, 400_000), Grown("leak", 1_400, 400_000)));
         }
 
         CheckFinding growth = Growth(series);
         Assert.Equal((state, rounds < 3), (growth.State, growth.Samples.NeedsLeakRound));
         Assert.Contains(words, growth.Sentence, StringComparison.Ordinal);
-        Assert.Equal(RoundKind.Leak, growth.Example.Candidate.Run.Manifest.Round);
+        Assert.Equal("leak", growth.Example.Candidate.Run.Manifest.Round);
     }
 
     [Fact]
     public void A_pass_by_a_leak_round_does_not_rule_out_a_leak_that_grows_with_time()
     {
         GateSeries series = Series(new(0.1), 220, 220, soaks: 1);
-        series.Add(new(Grown(RoundKind.Leak, 240, 400_000), Grown(RoundKind.Leak, 240, 400_000)));
+        series.Add(new(Grown("leak", 240, 400_000), Grown("leak", 240, 400_000)));
 
         GateCoverage coverage = GateCoverage.From(Gate(GateVerdict.Passed, series));
 
@@ -171,13 +171,13 @@ public sealed class GateLeakTests
         series.Add(new(Plain, Plain));
         for (int soak = 0; soak < soaks; soak++)
         {
-            series.Add(new(Grown(RoundKind.Soak, baseline, 49_000), Grown(RoundKind.Soak, candidate, 49_000)));
+            series.Add(new(Grown("soak", baseline, 49_000), Grown("soak", candidate, 49_000)));
         }
 
         return series;
     }
 
-    private static RunData Grown(RoundKind round, int grownMegabytes, int writes) => Plain with
+    private static RunData Grown(string round, int grownMegabytes, int writes) => Plain with
     {
         Manifest = Plain.Manifest with
         {

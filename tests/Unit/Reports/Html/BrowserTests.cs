@@ -118,12 +118,12 @@ public sealed class BrowserTests
         File.WriteAllText(page, HtmlWriter.Write(RunDocument.Of(findings.Run)));
 
         string comparison = temporary.In("comparison.html");
-        ComparisonModel model = new([new FakeRun(2) { Strategy = "raft" }.Build()], [run], new ComparisonRules());
-        File.WriteAllText(comparison, HtmlWriter.Write(ComparisonDocument.Of(model)));
+        PairedRuns model = new([new FakeRun(2) { Strategy = "raft" }.Build()], [run], new ComparisonRules());
+        File.WriteAllText(comparison, HtmlWriter.Write(PairReport.Whole(model)));
 
         string sweep = temporary.In("sweep.html");
-        SweepModel sizes = SweepTests.Model(SweepTests.Side("raft"), SweepTests.Side("ecc"));
-        File.WriteAllText(sweep, HtmlWriter.Write(SweepDocument.Of(sizes)));
+        ComparisonModel sizes = SweepTests.Model(SweepTests.Side("raft"), SweepTests.Side("ecc"));
+        File.WriteAllText(sweep, HtmlWriter.Write(ComparisonDocument.Of(sizes)));
 
         using Stream script = typeof(BrowserTests).Assembly.GetManifestResourceStream("browser.js")!;
         using StreamReader reader = new(script);

@@ -99,7 +99,7 @@ public sealed class PageTests : IDisposable
         };
 
         string page = Page(run);
-        string comparison = HtmlWriter.Write(ComparisonDocument.Of(Model([run], [run])));
+        string comparison = HtmlWriter.Write(PairReport.Whole(Model([run], [run])));
 
         Assert.DoesNotContain("<script>alert", page, StringComparison.Ordinal);
         Assert.DoesNotContain("<script>alert", comparison, StringComparison.Ordinal);
@@ -137,10 +137,10 @@ public sealed class PageTests : IDisposable
     [Fact]
     public void Only_charts_over_time_sizes_or_percentiles_can_be_looked_into()
     {
-        RunData run = new FakeRun { Seconds = 3 }.Build();
-        ComparisonModel model = Model([run], [run]);
+        RunData run = WithWholeSpectra(new FakeRun { Seconds = 3 }.Build());
+        PairedRuns model = Model([run], [run]);
         Assert.Equal(["compare-timeline", "compare-latency"],
-            ComparisonCharts.Details(model).Where(f => ChartData.Json(f) is not null).Select(f => f.Name));
+            PairReport.Charts(model).Where(f => ChartData.Json(f) is not null).Select(f => f.Name));
     }
 
     [Fact]
@@ -202,7 +202,7 @@ public sealed class PageTests : IDisposable
         Assert.False(Directory.Exists(Path.Combine(directory, "a")));
         Wording.HoldLine(build.Text, "build differs");
         Assert.False(forced.Refused);
-        Wording.HoldLine(forced.Text, "FORCED");
+        Wording.HoldLine(forced.Text, "FORCED although");
     }
 
     [Fact]
@@ -212,10 +212,10 @@ public sealed class PageTests : IDisposable
         RunData slow = WithKernel("ecc", "portable");
         const string caution = "the codec kernel differs: gfni512 / portable";
 
-        Assert.Contains(caution, PlainWriter.Write(ComparisonDocument.Of(Model([fast], [slow]))),
+        Assert.Contains(caution, PlainWriter.Write(PairReport.Whole(Model([fast], [slow]))),
         StringComparison.Ordinal);
         Assert.DoesNotContain(
-            "kernel", PlainWriter.Write(ComparisonDocument.Of(Model([WithKernel("raft", null)], [slow]))),
+            "kernel", PlainWriter.Write(PairReport.Whole(Model([WithKernel("raft", null)], [slow]))),
             StringComparison.Ordinal);
         Assert.Contains("<td>portable</td>", Page(slow), StringComparison.Ordinal);
 
@@ -227,21 +227,20 @@ public sealed class PageTests : IDisposable
     }
 
     [Fact]
-    public void A_comparison_gives_four_pictures_the_table_three_times_and_one_page()
+    public void A_comparison_gives_five_pictures_the_table_three_times_and_one_page()
     {
-        RunData raft = new FakeRun(5) { Seconds = 6, Strategy = "raft" }.Build();
-        RunData ecc = new FakeRun(6) { Seconds = 6, Slowness = 1.2 }.Build();
+        RunData raft = WithWholeSpectra(new FakeRun(5) { Seconds = 6, Strategy = "raft" }.Build());
+        RunData ecc = WithWholeSpectra(new FakeRun(6) { Seconds = 6, Slowness = 1.2 }.Build());
 
         ComparisonResult result =
             ComparisonReport.Write([raft], [ecc], directory, false, painter: new PngRenderer());
 
         Assert.Equal(
-            ["compare-bytes.png", "compare-latency.png", "compare-ratios.png", "compare-timeline.png",
-                "compare.csv", "compare.md",
-                "compare.txt", "index.html"],
+            ["compare-bytes.png", "compare-costs.png", "compare-latency.png", "compare-ratios.png",
+                "compare-timeline.png", "compare.csv", "compare.md", "compare.txt", "index.html"],
             result.Files.Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
-        Wording.HoldLine(result.Text, "no verdict");
-        Wording.HoldLine(result.Text, "no interval");
+        Wording.HoldLine(result.Text, "too few runs");
+        Wording.HoldLine(result.Text, "a verdict on timings needs");
         Assert.All(result.Text.Split('\n'), l => Assert.True(l.Length <= 100, l));
         Assert.InRange(new FileInfo(Path.Combine(directory, "index.html")).Length, 20_000, 300_000);
     }
@@ -255,25 +254,25 @@ public sealed class PageTests : IDisposable
         RunData[] ecc = [.. Enumerable.Range(0, 12)
             .Select(i => new FakeRun(50 + i) { Seconds = 6, Slowness = 1.2 + (i * 0.003) }.Build())];
 
-        ComparisonModel model = Model(raft, ecc);
+        PairedRuns model = Model(raft, ecc);
 
         Assert.Equal(MetricVerdict.Better, Outcome(model, "stored_payload_per_logical").Verdict);
         Assert.Equal(MetricVerdict.Worse, Outcome(model, "read_latency_p99_us").Verdict);
         Assert.Equal(MetricVerdict.Equivalent, Outcome(model, "sent_bytes_per_op").Verdict);
         Assert.Contains(
-            "0.33x to 0.33x", PlainWriter.Write(ComparisonDocument.Of(model)), StringComparison.Ordinal);
+            "0.33x to 0.33x", PlainWriter.Write(PairReport.Whole(model)), StringComparison.Ordinal);
     }
 
     [Fact]
     public void Comparing_with_a_run_that_measured_nothing_does_not_divide_by_zero()
     {
-        ComparisonModel model = Model([FakeRun.Nothing()], [new FakeRun { Seconds = 6 }.Build()]);
+        PairedRuns model = Model([FakeRun.Nothing()], [new FakeRun { Seconds = 6 }.Build()]);
 
-        string page = HtmlWriter.Write(ComparisonDocument.Of(model));
+        string page = HtmlWriter.Write(PairReport.Whole(model));
 
         Assert.DoesNotContain("NaN", page, StringComparison.Ordinal);
         Assert.DoesNotContain(
-            "NaN", PlainWriter.Write(ComparisonDocument.Of(model)), StringComparison.Ordinal);
+            "NaN", PlainWriter.Write(PairReport.Whole(model)), StringComparison.Ordinal);
     }
 
     [Fact]
@@ -293,10 +292,21 @@ public sealed class PageTests : IDisposable
         return HtmlWriter.Write(RunDocument.Of(findings.Run));
     }
 
-    private static ComparisonModel Model(
+    /// <summary>A curve of percentiles is drawn only if its histogram holds every answer.</summary>
+    private static RunData WithWholeSpectra(RunData run) => run with
+    {
+        Latencies =
+        [
+            .. from row in run.Latencies
+               join total in run.Summary.Operations on (row.Phase, row.Operation) equals (total.Phase, total.Operation)
+               select row with { Count = total.Answered },
+        ],
+    };
+
+    private static PairedRuns Model(
         IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) =>
         new(baseline, candidate, new ComparisonRules());
 
-    private static MetricOutcome Outcome(ComparisonModel model, string key) =>
+    private static MetricOutcome Outcome(PairedRuns model, string key) =>
         model.Outcomes.Single(o => o.Metric.Key == key);
 }

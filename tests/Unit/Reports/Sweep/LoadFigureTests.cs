@@ -12,15 +12,15 @@ public sealed class LoadFigureTests
     public void A_sweep_of_rates_is_written_as_png_svg_and_csv_and_labels_stay_text()
     {
         using ScratchDirectory directory = new();
-        SweepPlan plan = new(["<a>&", "b"], [new SweepAxis("rate", ["2000", "1000"])]);
-        SweepRun[] runs =
+        ComparisonPlan plan = new(["<a>&", "b"], [new SweepAxis("rate", ["2000", "1000"])]);
+        ComparedRun[] runs =
         [
             .. from cell in Enumerable.Range(0, 2)
                from side in Enumerable.Range(0, 2)
-               select new SweepRun(cell, side, 0, Run(2000 >> cell).Run, Counts: true),
+               select new ComparedRun(cell, side, 0, Run(2000 >> cell).Run, Counts: true),
         ];
 
-        SweepReport.Write(plan, runs, directory.FullPath, new ComparisonRules(), new PngRenderer());
+        ComparisonReport.Write(plan, runs, directory.FullPath, new ComparisonRules(), new PngRenderer());
 
         Assert.Contains("<a>&", XElement.Load(directory.In("latency-goodput.svg")).Value, StringComparison.Ordinal);
         Assert.True(File.Exists(directory.In("latency-goodput.png")));

@@ -16,8 +16,8 @@ public sealed class NodesDownFigureTests
     [InlineData(1)]
     public void A_point_covers_the_time_with_nodes_down_whichever_option_varies_first(int killAxis)
     {
-        SweepPlan plan = new(["Raft"], killAxis == 0 ? [Kills, Workloads] : [Workloads, Kills]);
-        SweepModel model = new(plan, Runs(plan, killAxis, repeat: 3), new ComparisonRules());
+        ComparisonPlan plan = new(["Raft"], killAxis == 0 ? [Kills, Workloads] : [Workloads, Kills]);
+        ComparisonModel model = new(plan, Runs(plan, killAxis, repeat: 3), new ComparisonRules());
 
         FigureRow point = NodesDownFigure.Of(model)!.Rows
             .Single(row => row is { Metric: "read_latency_p50_us", Value: "a", NodesDown: "1" });
@@ -31,21 +31,21 @@ public sealed class NodesDownFigureTests
     public void The_figure_is_written_as_png_svg_and_csv_and_labels_stay_text()
     {
         using ScratchDirectory directory = new();
-        SweepPlan plan = new(["<a>&"], [Kills]);
+        ComparisonPlan plan = new(["<a>&"], [Kills]);
 
-        SweepReport.Write(plan, Runs(plan, 0, repeat: 1), directory.FullPath, new ComparisonRules(), new PngRenderer());
+        ComparisonReport.Write(plan, Runs(plan, 0, repeat: 1), directory.FullPath, new ComparisonRules(), new PngRenderer());
 
         Assert.Contains("<a>&", XElement.Load(directory.In("sweep-figure.svg")).Value, StringComparison.Ordinal);
         Assert.True(File.Exists(directory.In("sweep-figure.png")));
         Assert.Equal(8, CsvRows.Read<FigureRow>(directory.In("sweep-figure.csv")).Count(row => row.Low is null));
     }
 
-    private static SweepRun[] Runs(SweepPlan plan, int killAxis, int repeat) =>
+    private static ComparedRun[] Runs(ComparisonPlan plan, int killAxis, int repeat) =>
     [
         .. from cell in Enumerable.Range(0, plan.Width * plan.Facets)
            from round in Enumerable.Range(0, repeat)
            let kills = plan.ValueOf(cell, killAxis) == "0" ? 0 : 1
            let run = new FakeRun { Seconds = 6, Kills = kills, Slowness = 1 << round }.Build()
-           select new SweepRun(cell, 0, round, run, Counts: true),
+           select new ComparedRun(cell, 0, round, run, Counts: true),
     ];
 }

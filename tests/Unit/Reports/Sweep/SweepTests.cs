@@ -15,13 +15,14 @@ public sealed class SweepTests : IDisposable
     public void Dispose() => Directory.Delete(directory, recursive: true);
 
     [Fact]
-    public void A_sweep_gives_two_pictures_its_tables_one_page_and_a_comparison_of_each_size()
+    public void A_sweep_gives_three_pictures_its_tables_one_page_and_a_comparison_of_each_size()
     {
         ComparisonResult result =
-            SweepReport.OfSizes(Side("raft"), Side("ecc"), directory, false, new PngRenderer());
+            ComparisonReport.Write(Side("raft"), Side("ecc"), directory, false, painter: new PngRenderer());
 
         Assert.False(result.Refused);
-        Assert.Equal(["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep.csv", "sweep.txt"],
+        Assert.Equal(
+            ["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep-ratios.png", "sweep.csv", "sweep.md", "sweep.txt"],
             Directory.GetFiles(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
         Assert.Equal(["128B", "16KiB", "1KiB"],
             Directory.GetDirectories(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
@@ -29,7 +30,7 @@ public sealed class SweepTests : IDisposable
         Assert.True(File.Exists(Path.Combine(directory, "1KiB", "compare-ratios.png")));
         string page = File.ReadAllText(Path.Combine(directory, "index.html"));
         Assert.Contains("href=\"16KiB/index.html\"", page, StringComparison.Ordinal);
-        Assert.Contains("<div class=\"verdict\"><b>MEASURED</b>", page, StringComparison.Ordinal);
+        Assert.Contains("ECC is better in stored bytes", page, StringComparison.Ordinal);
         Assert.DoesNotContain("NaN", page, StringComparison.Ordinal);
         Assert.DoesNotContain("://", page, StringComparison.Ordinal);
         Assert.All(result.Text.Split('\n'), l => Assert.True(l.Length <= 100, l));
@@ -38,24 +39,24 @@ public sealed class SweepTests : IDisposable
     [Fact]
     public void What_the_design_lets_expect_without_metrics_is_said_where_strategies_are_compared()
     {
-        string[] notes = [.. SweepText.Notes(Model(Side("raft"), Side("ecc")))];
+        string[] notes = [.. ComparisonNotes.Method(Model(Side("raft"), Side("ecc")))];
         Wording.Hold(notes.Where(note => note.Contains("expected latency", StringComparison.Ordinal)));
         Assert.DoesNotContain(notes, n => n.StartsWith("expected under faults", StringComparison.Ordinal));
-        Assert.DoesNotContain(SweepText.Notes(Model(Side("ecc"), Side("ecc"))), n =>
+        Assert.DoesNotContain(ComparisonNotes.Method(Model(Side("ecc"), Side("ecc"))), n =>
             n.StartsWith("expected", StringComparison.Ordinal));
 
-        ComparisonModel killed = new(
+        PairedRuns killed = new(
             [new FakeRun { Seconds = 6, Strategy = "raft" }.Build()], [new FakeRun { Seconds = 6 }.Build()],
             new ComparisonRules());
-        Assert.Contains(CompareText.Notes(killed),
+        Assert.Contains(ComparisonNotes.Method(ComparisonModel.Of(killed)),
             n => n.EndsWith("ECC has no primary, so it needs no election.", StringComparison.Ordinal));
     }
 
     [Fact]
     public void Measured_values_stand_beside_what_the_design_predicts_for_their_cluster_and_size()
     {
-        SweepModel model = Model(Side("raft"), Side("ecc"));
-        (SweepPoint raft, SweepPoint ecc) = (model[1, 0], model[1, 1]);
+        ComparisonModel model = Model(Side("raft"), Side("ecc"));
+        (ComparedPoint raft, ComparedPoint ecc) = (model[1, 0], model[1, 1]);
         SweepMetric stored = SweepMetrics.StoredTotal;
         Assert.Equal(5.5, raft.Median(stored)!.Value, 9);
         Assert.Equal(Prediction("raft").StoredTotal(1024) / 1024, raft.Predicted(stored)!.Value.Min, 9);
@@ -81,7 +82,7 @@ public sealed class SweepTests : IDisposable
     [Fact]
     public void The_mixed_prediction_follows_the_operations_that_were_made()
     {
-        SweepModel model = Model(Side("raft"), Side("ecc"));
+        ComparisonModel model = Model(Side("raft"), Side("ecc"));
         BytePrediction ecc = Prediction("ecc");
         double puts = model[1, 1].Counted.First().Total.Where(o => o.Operation == "update")
             .Sum(o => o.Ok + o.Unknown);
@@ -95,8 +96,8 @@ public sealed class SweepTests : IDisposable
     [Fact]
     public void The_csv_has_a_row_for_every_metric_size_and_run()
     {
-        SweepModel model = Model([.. Side("raft"), .. Side("raft")], [.. Side("ecc"), .. Side("ecc")]);
-        CsvRows.Write(Path.Combine(directory, "sweep.csv"), SweepDocument.Rows(model));
+        ComparisonModel model = Model([.. Side("raft"), .. Side("raft")], [.. Side("ecc"), .. Side("ecc")]);
+        CsvRows.Write(Path.Combine(directory, "sweep.csv"), ComparisonFiles.Rows(model));
         string[] lines = File.ReadAllLines(Path.Combine(directory, "sweep.csv"));
         Assert.Equal(
             "metric,value_bytes,side,strategy,run,measured,predicted_least,predicted_most,deviation,"
@@ -141,8 +142,8 @@ public sealed class SweepTests : IDisposable
     public void What_no_run_measured_has_no_panel()
     {
         RunData[] nothing = [.. Sizes.Select(s => Sized(FakeRun.Nothing(), s))];
-        SweepModel model = Model(nothing, nothing);
-        Assert.DoesNotContain("NaN", PlainWriter.Write(SweepDocument.Of(model)), StringComparison.Ordinal);
+        ComparisonModel model = Model(nothing, nothing);
+        Assert.DoesNotContain("NaN", PlainWriter.Write(ComparisonDocument.Of(model)), StringComparison.Ordinal);
         foreach (Chart chart in SweepCharts.All(model))
         {
             Assert.DoesNotContain("NaN", SvgRenderer.Render(chart), StringComparison.Ordinal);
@@ -153,9 +154,9 @@ public sealed class SweepTests : IDisposable
     [Fact]
     public void Only_the_same_several_sizes_on_both_sides_are_a_sweep()
     {
-        Assert.Equal(Sizes, SweepReport.Sizes(Side("raft"), Side("ecc")));
-        Assert.Empty(SweepReport.Sizes(Side("raft")[..1], Side("ecc")[..1]));
-        Assert.Empty(SweepReport.Sizes(Side("raft"), Side("ecc")[..2]));
+        Assert.Equal(Sizes.Select(size => (long)size), Model(Side("raft"), Side("ecc")).Plan.Axes[0].Sizes);
+        Assert.Null(ComparisonModel.OfSizes(Side("raft")[..1], Side("ecc")[..1]));
+        Assert.Null(ComparisonModel.OfSizes(Side("raft"), Side("ecc")[..2]));
         RunData drawn = Side("ecc")[0];
         drawn = drawn with
         {
@@ -167,7 +168,7 @@ public sealed class SweepTests : IDisposable
                 },
             },
         };
-        Assert.Empty(SweepReport.Sizes([drawn, Side("raft")[1]], [drawn, Side("ecc")[1]]));
+        Assert.Null(ComparisonModel.OfSizes([drawn, Side("raft")[1]], [drawn, Side("ecc")[1]]));
     }
 
     [Fact]
@@ -175,12 +176,12 @@ public sealed class SweepTests : IDisposable
     {
         RunData[] fsync =
             [.. Side("ecc").Select(r => r with { Manifest = r.Manifest with { Durability = "fsync" } })];
-        ComparisonResult refused = SweepReport.OfSizes(
+        ComparisonResult refused = ComparisonReport.Write(
             Side("raft"), fsync, Path.Combine(directory, "r"), force: false);
         Assert.True(refused.Refused);
         Assert.Contains("durability level", refused.Text, StringComparison.Ordinal);
         Assert.False(Directory.Exists(Path.Combine(directory, "r")));
-        Assert.False(SweepReport.OfSizes(Side("raft"), fsync, Path.Combine(directory, "f"), force: true).Refused);
+        Assert.False(ComparisonReport.Write(Side("raft"), fsync, Path.Combine(directory, "f"), force: true).Refused);
     }
 
     [Theory]
@@ -242,12 +243,12 @@ public sealed class SweepTests : IDisposable
         new() { Redundancy = strategy == "ecc" ? Redundancy.ErasureCoding : Redundancy.Replication, Nodes = 5,
             DataElements = strategy == "ecc" ? 3 : 1 };
 
-    internal static SweepModel Model(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) =>
-        SweepReport.ModelOf(baseline, candidate);
+    internal static ComparisonModel Model(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate) =>
+        ComparisonModel.OfSizes(baseline, candidate)!;
 
     /// <summary>Sides alone, each with its runs.</summary>
-    internal static string Several(string directory, params RunData[][] sides) => SweepReport.Write(
-        new SweepPlan([.. sides.Select(side => side[0].Manifest.SystemFacts.Title)], []),
-        [.. sides.SelectMany((runs, side) => runs.Select((run, round) => new SweepRun(0, side, round, run, true)))],
+    internal static string Several(string directory, params RunData[][] sides) => ComparisonReport.Write(
+        new ComparisonPlan([.. sides.Select(side => side[0].Manifest.SystemFacts.Title)], []),
+        [.. sides.SelectMany((runs, side) => runs.Select((run, round) => new ComparedRun(0, side, round, run, true)))],
         directory, new ComparisonRules())!.Text;
 }

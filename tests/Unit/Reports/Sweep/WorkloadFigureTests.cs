@@ -7,27 +7,27 @@ namespace Testbed.Tests.Unit.Reports;
 
 public sealed class WorkloadFigureTests
 {
-    private static readonly SweepPlan Plan = new(["Raft", "ECC"], [new("workload", ["a", "../<b>"])]);
+    private static readonly ComparisonPlan Plan = new(["Raft", "ECC"], [new("workload", ["a", "../<b>"])]);
 
     [Theory]
     [InlineData(false, false, "Raft lost 2 replicas")]
     [InlineData(true, true, "Raft lost its primary and 1 replica")]
     [InlineData(true, false, "Raft lost 2 nodes (a primary in 1 of 2 runs, with workload a)")]
-    public void The_text_and_every_chart_name_the_kills_and_whom_they_hit(bool inFirst, bool inSecond, string words)
+    public void The_text_and_the_first_chart_name_the_kills_and_whom_they_hit(bool inFirst, bool inSecond, string words)
     {
-        SweepModel model = Model(1, (cell, side, _) => Killed(side, hitsPrimary: cell == 0 ? inFirst : inSecond));
+        ComparisonModel model = Model(1, (cell, side, _) => Killed(side, hitsPrimary: cell == 0 ? inFirst : inSecond));
 
-        string text = PlainWriter.Write(SweepDocument.Of(model), width: 1000);
+        string text = PlainWriter.Write(ComparisonDocument.Of(model), width: 1000);
 
         Assert.Contains($"kills: {words}, ECC lost 2 nodes", text, StringComparison.Ordinal);
-        Assert.All(SweepCharts.All(model), chart => Assert.Contains(words, chart.Subtitle, StringComparison.Ordinal));
+        Assert.Contains(words, Charts(model).First().Subtitle, StringComparison.Ordinal);
     }
 
     [Fact]
     public void Only_the_charts_of_disturbed_runs_say_so()
     {
         DisturbanceMetrics busy = new(2, 1, 0, [new(8_000_000_000, 9_000_000_000, 1, 0)]);
-        SweepModel model = Model(1, (cell, side, _) =>
+        ComparisonModel model = Model(1, (cell, side, _) =>
         {
             RunData run = Killed(side, hitsPrimary: false);
             return cell == 0 ? run : run with { Summary = run.Summary with { Disturbance = busy } };
@@ -41,13 +41,14 @@ public sealed class WorkloadFigureTests
     [Fact]
     public void A_chart_counts_only_the_runs_that_have_its_metrics()
     {
-        SweepModel model = Model(3, (cell, side, round) =>
+        ComparisonModel model = Model(3, (cell, side, round) =>
         {
             RunData run = Killed(side, hitsPrimary: false);
             return cell + round > 0 ? run : run with { Summary = run.Summary with { Operations = [] } };
         });
+        ComparisonPlan byNodes = Plan with { Axes = [new("nodes", ["5", "7"])] };
 
-        Chart chart = SweepCharts.All(model).Single(each => each.Name == "sweep-cost");
+        Chart chart = SweepCharts.All(new(byNodes, [.. model.AllRuns], new ComparisonRules())).Single(each => each.Name == "sweep-cost");
 
         Assert.EndsWith("range of 2 to 3 runs", chart.Subtitle, StringComparison.Ordinal);
     }
@@ -55,9 +56,9 @@ public sealed class WorkloadFigureTests
     [Fact]
     public void The_sides_differ_in_shape_and_not_only_in_colour()
     {
-        SweepModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: false));
+        ComparisonModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: false));
 
-        Assert.All(Charts(model).Where(chart => !chart.Name.EndsWith("timeline", StringComparison.Ordinal)), chart =>
+        Assert.All(CellFigures.Of(model).Where(chart => !chart.Name.EndsWith("timeline", StringComparison.Ordinal)), chart =>
             Assert.Equal(2, chart.Panels[0].Marks.OfType<LineMark>()
                 .Where(line => line.DotRadius > 0).DistinctBy(line => line.Symbol).Count()));
     }
@@ -67,7 +68,7 @@ public sealed class WorkloadFigureTests
     {
         // The server never has a queue, so each run has one latency: 2 or 8 ms.
         RunData[] runs = [.. ((int[])[2, 8]).Select(millis => VirtualRuns.OfQueue(millis, 1, "--rate=50", "--duration=4s"))];
-        SweepModel model = Model(2, (_, _, round) => runs[round]);
+        ComparisonModel model = Model(2, (_, _, round) => runs[round]);
 
         Panel reads = Charts(model).Single(chart => chart.Name == "workload-a-percentiles").Panels[0];
 
@@ -84,7 +85,7 @@ public sealed class WorkloadFigureTests
     [Fact]
     public void Costs_show_each_run_and_the_value_of_the_table()
     {
-        SweepModel model = Model(3, (_, side, round) =>
+        ComparisonModel model = Model(3, (_, side, round) =>
         {
             RunData run = Killed(side, hitsPrimary: false);
             ByteMetrics bytes = run.Summary.Bytes with { SentPerOperation = 1000 << round };
@@ -102,10 +103,10 @@ public sealed class WorkloadFigureTests
     public void A_sweep_writes_one_table_and_the_figures_of_each_workload_into_its_own_directory()
     {
         using ScratchDirectory directory = new();
-        SweepModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: true));
-        SweepRun[] runs = [.. model.AllRuns.Where(run => run.Cell == 1)];
+        ComparisonModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: true));
+        ComparedRun[] runs = [.. model.AllRuns.Where(run => run.Cell == 1)];
 
-        SweepReport.Write(Plan, runs, directory.FullPath, new ComparisonRules(), new PngRenderer());
+        ComparisonReport.Write(Plan, runs, directory.FullPath, new ComparisonRules(), new PngRenderer());
 
         Assert.Single(Directory.GetFiles(directory.FullPath, "*.csv"));
         Assert.Equal(
@@ -113,8 +114,8 @@ public sealed class WorkloadFigureTests
             Directory.GetFiles(directory.FullPath, "workload-*").Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 
-    private static IEnumerable<Chart> Charts(SweepModel model) =>
-        WorkloadFigures.Of(model).SelectMany(figures => figures.Draw()).Concat(SweepCharts.All(model));
+    private static IEnumerable<Chart> Charts(ComparisonModel model) =>
+        ComparisonDocument.Of(model).Blocks.OfType<ChartBlock>().Select(block => block.Chart);
 
     /// <summary>The primary of the first side is n2, and the second side has none.</summary>
     private static RunData Killed(int side, bool hitsPrimary)
@@ -128,15 +129,15 @@ public sealed class WorkloadFigureTests
     }
 
     /// <param name="run">Makes the run of a cell, a side and a round.</param>
-    private static SweepModel Model(int repeat, Func<int, int, int, RunData> run)
+    private static ComparisonModel Model(int repeat, Func<int, int, int, RunData> run)
     {
-        SweepRun[] runs =
+        ComparedRun[] runs =
         [
             .. from cell in Enumerable.Range(0, 2)
                from side in Enumerable.Range(0, 2)
                from round in Enumerable.Range(0, repeat)
-               select new SweepRun(cell, side, round, run(cell, side, round), Counts: true),
+               select new ComparedRun(cell, side, round, run(cell, side, round), Counts: true),
         ];
-        return new SweepModel(Plan, runs, new ComparisonRules());
+        return new ComparisonModel(Plan, runs, new ComparisonRules());
     }
 }

@@ -1,0 +1,247 @@
+using System.Globalization;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>
+/// Charts latency over goodput. The most frequent read and write of each workload get a row, with p50 on the left and
+/// p99 on the right.
+/// </summary>
+internal sealed class LoadFigure
+{
+    public const string Name = "latency-goodput";
+
+    private const int PanelHeight = 220;
+
+    /// <summary>Goodput gets a log axis if the peaks of two curves differ by more than this factor.</summary>
+    private const double LinearSpan = 6;
+
+    private readonly List<string> labels;
+
+    private LoadFigure(IReadOnlyList<LoadCurve> curves)
+    {
+        Curves = curves;
+        labels = [.. curves.Select(curve => curve.Label).Distinct()];
+    }
+
+    public IReadOnlyList<LoadCurve> Curves { get; }
+
+    public string Title => labels is [var only] ? $"Latency over goodput: {only}" : "Latency over goodput";
+
+    /// <summary>One row for each operation of each point that has a usable run.</summary>
+    public IEnumerable<LoadPointRow> Rows =>
+        from curve in Curves
+        let operations = curve.Counted.SelectMany(run => run.Total).Select(each => each.Operation).Distinct()
+        from operation in OperationWords.Sorted(operations)
+        from point in curve.Points
+        where point.Latency(operation, LatencyPoint.P50) is not null
+        select new LoadPointRow(
+            curve.Label, point.Runs[0].Run.Manifest.Workload, operation, point.Load.Clients, point.Load.Rate,
+            point.Counted.Count(), point.Goodput, point.Mean(operation, metrics => metrics.LatencyMeanUs),
+            Units.Finite(point.Latency(operation, LatencyPoint.P50)),
+            Units.Finite(point.Latency(operation, LatencyPoint.P99)), point.IsClientLimited);
+
+    public bool HasSeveralLoads => Curves.Any(curve => curve.Points.Count > 1);
+
+    private IEnumerable<LoadPoint> Points => Curves.SelectMany(curve => curve.Points);
+
+    private IEnumerable<Findings> Counted => Points.SelectMany(point => point.Counted);
+
+    /// <summary>Returns null if no usable run measured anything.</summary>
+    public static LoadFigure? Of(IEnumerable<(string Label, Findings Run)> runs)
+    {
+        LoadFigure figure = new(LoadCurve.Of(runs));
+        return figure.Rows.Any() ? figure : null;
+    }
+
+    /// <summary>Returns null unless the runs differ in their rate, or in the clients of a closed loop.</summary>
+    public static LoadFigure? Of(ComparisonModel model)
+    {
+        ComparisonPlan plan = model.Plan;
+        if (model.OnlyPair is { Pairs: > 1, Rules.HasBudget: false })
+        {
+            var runs = CurveLabels.Of([.. model.AllRuns.Select(run => (plan.SideOf(run), run.Findings))]);
+            return Of(runs) is { HasSeveralLoads: true } curves ? curves : null;
+        }
+
+        return plan.Axes.Index().Where(axis => axis.Item.Option is "rate" or "clients")
+            .Select(axis => Of(model.AllRuns.Select(run => (LabelOf(run, 1 - axis.Index), run.Findings))))
+            .FirstOrDefault(figure => figure is { HasSeveralLoads: true });
+
+        string LabelOf(ComparedRun run, int otherAxis)
+        {
+            string side = plan.SideOf(run);
+            if (plan.Axes.ElementAtOrDefault(otherAxis) is not { } other)
+            {
+                return side;
+            }
+
+            // Workloads get rows of their own, unless two of them have the same name.
+            int workloads = model.AllRuns.DistinctBy(each => RunWords.Workload(each.Run.Manifest)).Count();
+            return other.Option == "workload" && workloads == other.Values.Count ? side
+                : $"{side}, {other.Option} {plan.ValueOf(run.Cell, otherAxis)}";
+        }
+    }
+
+    public Chart Draw()
+    {
+        IGrouping<string, LoadCurve>[] workloads =
+            [.. Curves.Where(curve => curve.Counted.Any()).GroupBy(curve => curve.Workload)];
+        Panel[] panels = [.. workloads.SelectMany(same => Panels([.. same], workloads.Length > 1 ? $", {same.Key}" : ""))];
+        return new Chart(Name, Title, Conditions.Of(Counted), panels, Columns: 2)
+        {
+            Note = string.Join(' ', Notes()), HasSvgFile = true,
+        };
+    }
+
+    public Table PointTable()
+    {
+        bool hasWorkloads = Curves.DistinctBy(curve => curve.Workload).Count() > 1;
+        return Table.Of(Rows).Text("curve", row => labels.Count > 1 ? row.Label : "")
+            .Text("workload", row => hasWorkloads ? row.Workload : "").Text("operation", row => row.Operation)
+            .Number("clients", row => row.Clients is int clients ? Units.Count(clients) : "")
+            .Number("offered", row => row.RatePerS is null ? "" : Units.Rate(row.RatePerS))
+            .Number("total goodput", row => Units.Rate(row.GoodputPerS))
+            .Number("mean ok", row => Units.Micros(row.LatencyMeanUs))
+            .Number("p50", row => Units.Micros(row.LatencyP50Us ?? double.PositiveInfinity))
+            .Number("p99", row => Units.Micros(row.LatencyP99Us ?? double.PositiveInfinity))
+            .Text("limited by", row => row.IsClientLimited ? "client's pool" : "");
+    }
+
+    /// <summary>Writes the points as CSV, and returns the path.</summary>
+    public string WriteCsv(string directory)
+    {
+        string path = Path.Combine(directory, Name + ".csv");
+        CsvRows.Write(path, Rows);
+        return path;
+    }
+
+    private static Axis WithSpaceForLabels(Axis axis) => axis with { Max = double.Lerp(axis.Min, axis.Max, 1.06) };
+
+    private static Axis ValueAxis(Metric metric, LoadCurve[] curves, bool prefersLog) => SweepCharts.ValueAxis(
+        metric, curves.SelectMany(curve => curve.Counted).Select(metric.Value).OfType<double>(), prefersLog);
+
+    private static Axis GoodputAxis(LoadCurve[] curves)
+    {
+        const string label = "goodput of all operations, per second";
+        double[] peaks = [.. curves.Select(curve => curve.Points.Max(point => point.Goodput) ?? 0)];
+        if (peaks.Max() <= LinearSpan * peaks.Min())
+        {
+            return AxisScales.FromZero(label, peaks.Max());
+        }
+
+        IEnumerable<double?> all = curves.SelectMany(curve => curve.Points).Select(point => point.Goodput);
+        return AxisScales.Log(label + " (log scale)", all.OfType<double>(), Units.Three);
+    }
+
+    private IEnumerable<string> Notes()
+    {
+        if (Points.Any(point => point.Load.Rate is null))
+        {
+            yield return "Numbers are clients in a closed loop.";
+        }
+
+        if (Points.Any(point => point.Load.Rate is not null))
+        {
+            yield return "Rates are the offered load.";
+        }
+
+        int most = Points.Max(point => point.Counted.Count());
+        yield return most == 1 ? "One run per point." : $"Geometric mean and latency range of up to {most} runs.";
+        if (Points.Sum(point => point.Runs.Count - point.Counted.Count()) is > 0 and int unusable)
+        {
+            yield return $"Left out: {Units.Count(unusable, "unusable run")}.";
+        }
+
+        if (Counted.Count(run => run.Run.Summary.IsDisturbed) is > 0 and int disturbed)
+        {
+            yield return $"Other programs disturbed {Units.Count(disturbed, "run")}.";
+        }
+
+        if (Points.Any(point => point.IsClientLimited))
+        {
+            yield return $"{PoolText.Mark} The client's connections limited the load, not the store; raise pool_size.";
+        }
+
+        if (Counted.Count(run => run.Run.Summary.Instrument?.Warning is not null) is > 0 and int limited)
+        {
+            yield return $"The load generator may have limited {Units.Count(limited, "run")}.";
+        }
+    }
+
+    /// <summary>The first curve is orange and the second blue, as in comparisons.</summary>
+    private Tone ToneOf(string label) => SweepCharts.ToneOf(new ComparisonPlan(labels, []), labels.IndexOf(label));
+
+    private IEnumerable<Panel> Panels(LoadCurve[] curves, string suffix)
+    {
+        Axis x = WithSpaceForLabels(GoodputAxis(curves));
+        LegendEntry[] legend = [.. curves.Select(curve => new LegendEntry(curve.Label, ToneOf(curve.Label)))];
+
+        // The panels are read side by side, so all get a log axis if one needs it.
+        bool isLog = Metrics.For([.. curves.SelectMany(curve => curve.Counted)])
+            .Where(metric => metric is { IsPrimary: true, Latency: not null })
+            .Any(metric => ValueAxis(metric, curves, prefersLog: false).Reading != Reading.Plain);
+        int count = 0;
+        foreach (Metric metric in Metrics.For([.. curves.SelectMany(curve => curve.Counted)]))
+        {
+            if (metric is { IsPrimary: true, Latency: { } latency })
+            {
+                Axis y = ValueAxis(metric, curves, isLog);
+                y = WithSpaceForLabels(y) with { Label = y.Reading == Reading.Plain ? "latency" : "latency (log scale)" };
+
+                // The top right panel of each workload has the legend.
+                count++;
+                yield return new Panel
+                {
+                    Title = ChartNames.Sentence(metric.Label) + suffix, X = x, Y = y, Height = PanelHeight,
+                    Marks = Marks(curves, latency, x, y), Legend = count == 2 && labels.Count > 1 ? legend : [],
+                };
+            }
+        }
+    }
+
+    private List<Mark> Marks(LoadCurve[] curves, OperationLatency latency, Axis x, Axis y)
+    {
+        List<LineMark> lines = [];
+        List<TextMark> names = [];
+        foreach (LoadCurve curve in curves)
+        {
+            Tone tone = ToneOf(curve.Label);
+            List<double> xs = [];
+            List<double> ys = [];
+            foreach (LoadPoint point in curve.Points)
+            {
+                if (point.Goodput is not > 0 || point.Latency(latency.Operation, latency.Point) is not double micros)
+                {
+                    continue;
+                }
+
+                xs.Add(SweepCharts.Place(x, point.Goodput.Value));
+                string name = point.Load.Clients is int clients ? Units.Count(clients) : Units.Rate(point.Load.Rate);
+                name += point.IsClientLimited ? PoolText.Mark : "";
+                if (!double.IsFinite(micros))
+                {
+                    ys.Add(double.NaN);
+                    double top = double.Lerp(y.Min, y.Max, 0.96);
+                    names.Insert(0, new TextMark(xs[^1], top, $"{name}: {Units.NoAnswer}", tone, Anchor.Above));
+                    continue;
+                }
+
+                ys.Add(SweepCharts.Place(y, micros));
+                names.Add(new TextMark(xs[^1], ys[^1], name, tone, Anchor.Above));
+                double[] runs = [.. point.Values(latency.Operation, o => SweepCharts.Place(y, latency.Point.Of(o)))];
+                if (runs.Length > 1)
+                {
+                    lines.Add(new LineMark([xs[^1], xs[^1]], [runs.Min(), runs.Max()], tone)
+                    {
+                        Width = 3, Opacity = 0.4, Name = curve.Label,
+                    });
+                }
+            }
+
+            lines.Add(new LineMark(xs, ys, tone) { Width = 1.8, DotRadius = 3.5, Name = curve.Label });
+        }
+
+        return [.. lines, .. PointLabels.Place(names, lines, x, y, PanelHeight)];
+    }
+}

@@ -1,0 +1,66 @@
+using Testbed.Faults;
+using Testbed.Judging;
+using Testbed.Results;
+
+namespace Testbed.Reports;
+
+/// <summary>Says what limited the throughput of each side in a closed loop.</summary>
+internal static class PeakText
+{
+    /// <summary>Returns null if the comparison has no such row, and was not meant to have one.</summary>
+    public static string? Of(ComparisonModel model)
+    {
+        Metric? goodput = KeyRows.Headline(model).Select(row => row.Metric).FirstOrDefault(metric =>
+            metric.Round.Load.IsAtPeak || (metric.Key == Metrics.Goodput && !GoodputScale.For(model.Runs).IsShare));
+        ComparedRun[] runs = goodput is null ? [] : [.. model.Points.SelectMany(point => point.RunsOf(goodput))];
+        if (runs.Length == 0)
+        {
+            bool isAttached = model.Runs.Any(run => run.Run.Manifest.Cluster == ClusterKind.Attach.Name());
+            return !model.Plan.Kinds.Any(kind => kind.Load.IsAtPeak) ? null
+                : model.Plan.RulesOfCells.Count > 0 && !isAttached ? "The rounds ended before the peak throughput was measured."
+                : "The peak throughput was not measured; for that, add --rate max --clients 256.";
+        }
+
+        // A curve over several numbers of clients has a limit for each.
+        string?[] clients = [.. runs.Select(run => run.Run.Manifest.Options.GetValueOrDefault("clients")).Distinct()];
+        IEnumerable<string> limits = runs.GroupBy(model.Plan.SideOf, run => run.Findings)
+            .Select(side => $" With {side.Key}, {Limit([.. side])}.");
+        return clients is [string count]
+            ? $"The throughput is that of {count} clients in a closed loop.{string.Concat(limits)}" : null;
+    }
+
+    /// <summary>The note on the peak throughput says whether the client set it, which is no flaw there.</summary>
+    public static Summary WithoutClientLimit(RunData run) =>
+        run.Round.Load.IsAtPeak ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
+
+    private static string Limit(Findings[] runs)
+    {
+        double client = Median(run => run.Run.Summary.Instrument?.CpuMicrosPerOperation * run.Goodput / 1e6);
+        double nodes = Median(run => run.Run.Summary.Bytes.CpuMicrosPerOperation * run.Goodput / 1e6);
+        double others = Median(run => OtherCpus(run.Run.Summary));
+        double all = Median(run => run.Run.Summary.Disturbance?.Cpus);
+        string usage = !double.IsFinite(client + nodes) ? ""
+            : $" (the client used {NoiseText.Cpus(client)} CPUs, and the nodes {NoiseText.Cpus(nodes)})";
+        if (client + nodes + others >= DisturbanceRule.BusyShare * all)
+        {
+            bool isDisturbed = 2 * runs.Count(run => run.Run.Summary.IsDisturbed) > runs.Length;
+            return (isDisturbed ? "other programs" : $"the {Units.Three(all)} shared CPUs") + $" set it{usage}";
+        }
+
+        if (2 * runs.Count(run => IsLimitedByClient(run.Run.Summary)) > runs.Length)
+        {
+            return $"the client set it{usage}";
+        }
+
+        return usage.Length == 0 ? "its limit is unknown" : $"the CPUs were not full{usage}";
+
+        double Median(Func<Findings, double?> value) =>
+            runs.Select(value).OfType<double>().ToArray() is [_, ..] known ? Quantiles.Median(known) : double.NaN;
+    }
+
+    private static double OtherCpus(Summary run) =>
+        (run.Disturbance?.OtherCpus ?? 0) + (run.Disturbance?.StolenCpus ?? 0);
+
+    private static bool IsLimitedByClient(Summary run) =>
+        run.Instrument?.Warning is not null || PoolText.IsLimited(run);
+}
