@@ -43,20 +43,28 @@ internal static class FailoverCommand
             HelpName = "URL", Description = "The URL of your database, as for --nodes.", Arity = ArgumentArity.ZeroOrOne,
         };
         command.With(url).With(Flags.All.Append(OptionSources.File), s_defaults);
-        return command.Does(context, (spec, parse, cancel) =>
-            RunCommand.RunAsync(Complete(spec, parse.GetValue(url), context), parse, context, cancel));
+        return command.Does((parse, cancel) => CliCommand.LocatingAsync(
+            OptionSources.Read(parse, context, AsNodes(parse.GetValue(url), parse)),
+            spec => RunCommand.RunAsync(Complete(spec), parse, context, cancel)));
     }
 
-    private static RunSpec Complete(RunSpec spec, string? url, CliContext context)
+    /// <summary>Turns the URL into a typed <c>--nodes</c>, so that it overrides variables and files.</summary>
+    private static FlagText[] AsNodes(string? url, ParseResult parse)
     {
-        if (url is not null)
+        if (url is null)
         {
-            UsageException.ThrowIf(url.AsSpan().IndexOfAny('/', '=') < 0,
-                $"'{url}' is not a URL such as redis://host:6379; for a project use --compose, and for a Service --service");
-            UsageException.ThrowIf(spec.IsExplicit(Flags.Nodes), "the database is given twice; leave out --nodes");
-            spec = spec.Over(RunSpec.Read([new FlagText(Flags.Nodes, url, Origin.Given, "URL")], context.DirectoryPath));
+            return [];
         }
 
+        UsageException.ThrowIf(url.AsSpan().IndexOfAny('/', '=') < 0,
+            $"'{url}' is not a URL such as redis://host:6379; for a project use --compose, and for a Service --service");
+        UsageException.ThrowIf(
+            parse.GetResult(Flags.Nodes.Name) is not null, "the database is given twice; leave out --nodes");
+        return [new FlagText(Flags.Nodes, url, Origin.Given, "URL")];
+    }
+
+    private static RunSpec Complete(RunSpec spec)
+    {
         UsageException.ThrowIf(!s_stores.Any(spec.IsExplicit),
             "no database is given; add --compose PROJECT, --service NAME, or its URL and --trigger COMMAND");
         return spec.Over(s_defaults);

@@ -20,10 +20,11 @@ internal static class OptionSources
         "File with more options: one per line, such as rate=500, or a JSON object. Environment variables such as "
         + "TESTBED_RATE override it, and the command line overrides both.");
 
-    public static RunSpec Read(ParseResult parse, CliContext context)
+    /// <param name="positional">The options that the command line gives as arguments, without their names.</param>
+    public static RunSpec Read(ParseResult parse, CliContext context, params FlagText[] positional)
     {
         var command = (CliCommand)parse.CommandResult.Command;
-        var spec = RunSpec.Read(Typed(parse), context.DirectoryPath);
+        var spec = RunSpec.Read([.. Typed(parse), .. positional], context.DirectoryPath);
         if (TakesVariables(command))
         {
             spec = Over(OfVariables(command, context));

@@ -29,6 +29,25 @@ public sealed class FailoverCommandTests
     }
 
     [Theory]
+    [InlineData("postgres://app@127.0.0.2/other", "")]
+    [InlineData("3", "")]
+    [InlineData("not a value", "")]
+    [InlineData("", "nodes=postgres://app@127.0.0.2/other")]
+    [InlineData("", "nodes=5\ncode=5,3")]
+    public async Task The_URL_overrides_variables_and_files_as_the_option_does(string variable, string file)
+    {
+        using var cli = new CliRun();
+        cli.Variables["TESTBED_NODES"] = variable;
+        var path = Path.Combine(cli.DirectoryPath, "test.options");
+        await File.WriteAllTextAsync(path, "seed=1\n" + file, TestContext.Current.CancellationToken);
+
+        await cli.Run("failover", Url, "--trigger", "switch", "--yes", "--options", path);
+
+        Assert.Equal("", cli.Error);
+        Assert.Equal(["127.0.0.1:5432"], cli.Captured!.Store.AttachTo);
+    }
+
+    [Theory]
     [InlineData("", "no database is given; add --compose PROJECT")]
     [InlineData("shop", "for a project use --compose")]
     [InlineData("db:6379", "'db:6379' is not a URL such as redis://")]
