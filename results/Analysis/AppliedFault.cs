@@ -21,8 +21,19 @@ public sealed record AppliedFault(int Id, long StartNs, long? HealedNs, long? Re
     /// <summary>Returns true if an outage began more than a second before the fault was requested.</summary>
     public bool CameDuring(Period outage) => outage.From + Outage.CalmNanos < RequestedNs;
 
-    /// <summary>Returns true from the start to the healing. Requests in flight at the start count too.</summary>
-    public bool IsActiveAt(long nanos) => nanos >= StartNs - ServiceLog.WindowNanos && !(HealedNs < nanos);
+    /// <summary>
+    /// Returns true from the start to the healing. Requests in flight at the start count too. A primary that has been
+    /// replaced causes nothing while it stays away, so its fault is not active while it is quiet.
+    /// </summary>
+    public bool IsActiveAt(long nanos) => nanos >= StartNs - ServiceLog.WindowNanos && !(HealedNs < nanos)
+        && (TakeoverNs is null || !IsQuietAt(nanos));
+
+    /// <summary>Returns true if the start or takeover is long past, and the node is not returning.</summary>
+    public bool IsQuietAt(long nanos)
+    {
+        var isReturning = nanos >= (HealRequestedNs ?? HealedNs) && nanos <= Time.Until + Incident.AfterHealNanos;
+        return nanos > (TakeoverNs ?? StartNs) + Incident.AfterHealNanos && !isReturning;
+    }
 
     /// <summary>Returns true while the cluster is still reacting: until a second after the start or takeover.</summary>
     public bool IsFreshAt(long nanos) => IsActiveAt(nanos) && nanos <= (TakeoverNs ?? StartNs) + Outage.CalmNanos;

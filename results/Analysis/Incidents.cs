@@ -45,7 +45,8 @@ public static class Incidents
 
     /// <summary>
     /// Groups faults and outages. An outage joins its causes, or without any, whatever happened shortly before. A fault
-    /// begins a new incident unless it comes during an outage, or while another fault is fresh.
+    /// begins a new incident unless it comes during an outage, or while another fault is fresh. So does an outage that
+    /// comes after the store has recovered, since a long fault would otherwise add up all outages of the run.
     /// </summary>
     /// <param name="leadNanos">An outage may begin this long before its fault, with a request in flight.</param>
     public static List<Incident> Group(
@@ -62,6 +63,11 @@ public static class Incidents
         {
             var causes = next.Item is AppliedFault ? [] : CausesOf(next.Time, faults);
             var related = groups.FindAll(group => group.Exists(earlier => Joins(next, causes, earlier)));
+            if (next.Item is not AppliedFault && HasRecovered([.. related.SelectMany(group => group)], next.Time.From))
+            {
+                related.Clear();
+            }
+
             groups.RemoveAll(related.Contains);
             groups.Add([.. related.OrderBy(group => group[0].Time.From).SelectMany(group => group), next]);
         }
@@ -123,6 +129,11 @@ public static class Incidents
             .Where(fault => !fault.CameDuring(outage) || outage.Until - fault.StartNs >= ServiceLog.WindowNanos);
         return [.. SuspectsAt(outage.From, begun).Union(later).Select(fault => fault.Id).Order()];
     }
+
+    /// <summary>Returns true if the parts include an outage, and none of them has had an effect lately.</summary>
+    private static bool HasRecovered(List<Part> parts, long nanos) =>
+        parts.Exists(part => part.Item is not AppliedFault) && parts.TrueForAll(part => part.Item is AppliedFault fault
+            ? fault.IsQuietAt(nanos) : part.Time.Until + Incident.AfterHealNanos < nanos);
 
     /// <param name="causes">The causes of the next part, if that is an outage.</param>
     private static bool Joins(Part next, int[] causes, Part earlier)

@@ -78,6 +78,46 @@ public sealed class AttributionTests
         static bool Fails(long ms, long fromMs) => ms >= fromMs && ms < fromMs + 1_000;
     }
 
+    /// <summary>The primary is killed at 10 s and replaced at 10.4 s. Later, writes stall for 300 ms each.</summary>
+    [Theory]
+    [InlineData(null, new long[] { 100_000, 220_000, 340_000, 460_000 }, 400)]
+    [InlineData(500_000L, new long[] { 100_000, 220_000, 340_000, 460_000 }, 400)]
+    [InlineData(null, new long[] { 16_000, 18_000 }, 400)]
+    [InlineData(null, new long[] { 13_000, 100_000 }, 700)] // The new primary was still settling.
+    [InlineData(500_000L, new long[] { 100_000, 500_100, 503_000 }, 1_000)] // The old primary returned.
+    public void A_failover_does_not_collect_the_stalls_between_its_end_and_the_return_of_its_node(
+        long? healedMs, long[] stallsMs, long downMs)
+    {
+        var failover = new Failover(1, "n1", 10 * Second, FailoverOutcome.TookOver) { TakeoverNs = 10_400 * Ms };
+        var faults = AppliedFault.AllOf([Row(1, 10_000, healedMs)], [failover]);
+        var stalls = stallsMs.Select(ms => new Outage(ms * Ms, (ms + 300) * Ms, 0, 300 * Ms));
+        var outages = Incidents.Attribute([new Outage(10 * Second, 10_400 * Ms, 0, 400 * Ms), .. stalls], faults);
+        var run = Sample.Summary("r", complete: true) with { Outages = outages };
+
+        var found = FailoverAnalysis.WithOutages(failover, run);
+
+        Assert.Equal(downMs * Ms, found.WritesDownNs);
+        Assert.Equal(downMs * Ms, outages.Where(each => each.FaultIds.Contains(1)).Sum(each => each.WriteNs));
+    }
+
+    /// <summary>A node is killed at 3 s. The application fails for a second then, at 20 s and at 35 s.</summary>
+    [Theory]
+    [InlineData(null, null)]
+    [InlineData(3_500L, null)]
+    [InlineData(null, 44_000L)]
+    [InlineData(3_500L, 44_000L)]
+    public void The_applications_outages_are_not_added_up_over_a_long_fault(long? takeoverMs, long? healedMs)
+    {
+        var calls = Enumerable.Range(0, 900).Select(i => i * 50L).Select(ms => new AppCall(
+            ms * Ms, 5 * Ms, ms / 1_000 is 3 or 20 or 35 ? AppReply.Failed : AppReply.Ok));
+        var fault = AppliedFault.AllOf([Row(1, 3_000, healedMs)], [])[0] with { TakeoverNs = takeoverMs * Ms };
+
+        var app = AppJudge.Of("GET /", [.. calls], 20, 45 * Second, [fault], [], plansFaults: true);
+
+        var seconds = app.Recoveries.Select(each => $"{string.Join(' ', each.FaultIds)}: {each.DownNs / 1e9:F0}");
+        Assert.Equal("1: 1; : 1; : 1", string.Join("; ", seconds));
+    }
+
     [Fact]
     public void An_outage_that_begins_during_a_fault_always_has_a_cause_that_had_begun_by_its_end() =>
         Gen.Select(Times.List[1, 5], Gen.Double[0, 1]).Sample((times, share) =>
@@ -102,6 +142,6 @@ public sealed class AttributionTests
         AppliedFault.AllOf([Row(id, fromMs, untilMs)], [])[0];
 
     /// <summary>The node needs 300 ms to return.</summary>
-    private static FaultRow Row(int id, long fromMs, long untilMs) =>
+    private static FaultRow Row(int id, long fromMs, long? untilMs) =>
         new(id, "kill", $"n{id}", fromMs * Ms, fromMs * Ms, fromMs * Ms, untilMs * Ms, (untilMs + 300) * Ms, "", "");
 }
