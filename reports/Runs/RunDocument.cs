@@ -210,9 +210,9 @@ internal static class RunDocument
                 .Text("evidence", f => f.Evidence).Text("evidence of healing", f => f.HealEvidence));
     }
 
-    /// <summary>Windows without a success can show an unmeasured stall, but cannot rule one out.</summary>
-    private static string Stall(long? measured, long? ofWindows) =>
-        Units.Nanos(measured ?? (ofWindows > 0 ? ofWindows : null));
+    /// <summary>A fault's outages can show an unmeasured stall, but their absence cannot rule one out.</summary>
+    private static string Stall(long? measured, long? ofOutages) =>
+        Units.Nanos(measured ?? (ofOutages > 0 ? ofOutages : null));
 
     internal static IEnumerable<string> FaultLines(Findings findings, int max, bool isBrief = false)
     {

@@ -18,7 +18,8 @@ public static class Availability
     /// fault was applied.</param>
     /// <param name="times">The timings of individual operations. If null, they are estimated from the windows.</param>
     /// <param name="caughtUp">Returns the time at which a fault's nodes caught up, if that was observed.</param>
-    /// <param name="outages">The outages of the run, as <see cref="Incidents.Attribute"/> returns them.</param>
+    /// <param name="outages">The outages of the run, as <see cref="Incidents.Attribute"/> returns them. Null if
+    /// they are unknown.</param>
     /// <param name="suspects">The faults to which the outages were attributed.</param>
     public static (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) Compute(
         IReadOnlyList<WindowRow> rows, IReadOnlyList<FaultRow> faults,
@@ -43,8 +44,14 @@ public static class Availability
                 var recovery = finder.AfterFault(metrics[i]);
                 recoveries.Add(recovery);
                 var ownUntil = FirstUndo(faults, ordered[i]);
-                metrics[i] = WithSymptoms(metrics[i], applied, windows, finder.Baseline, ownUntil, suspects);
-                metrics[i] = metrics[i] with { FullRecoveryNs = recovery.TookNs };
+                var own = outages is null ? null : outagesOf[metrics[i].Id];
+                metrics[i] = metrics[i] with
+                {
+                    DetectNs = TimeToNotice(metrics[i], applied, windows, finder.Baseline, ownUntil, suspects),
+                    UnavailableReadNs = own?.Sum(outage => outage.ReadNs),
+                    UnavailableWriteNs = own?.Sum(outage => outage.WriteNs),
+                    FullRecoveryNs = recovery.TookNs,
+                };
             }
         }
 
@@ -97,8 +104,8 @@ public static class Availability
         .Where(other => other.HealRequestedNs > other.ObservedNs && other.HealRequestedNs > fault.AppliedNs)
         .Min(other => other.HealRequestedNs) ?? long.MaxValue;
 
-    /// <summary>Adds the time at which clients noticed the fault, and the time for which they got no answer.</summary>
-    private static FaultMetrics WithSymptoms(
+    /// <summary>Returns the time until clients noticed the fault, or null if they did not.</summary>
+    private static long? TimeToNotice(
         FaultMetrics fault, long applied, ServiceWindows windows, Baseline baseline, long ownUntil,
         IReadOnlyList<AppliedFault> suspects)
     {
@@ -106,24 +113,16 @@ public static class Availability
         var until = fault.HealedNs is { } healed
             ? Math.Min(windows.End, ((healed + ServiceRules.RecoveryNanos) / Window) + 1)
             : windows.End;
-        long withoutReads = 0;
-        long withoutWrites = 0;
-        long? noticed = null;
-        for (var i = applied / Window; i < until; i++)
+        for (var i = applied / Window; i < until && i * Window < ownUntil; i++)
         {
-            if (windows.At(i) is not { } window)
+            if (windows.At(i) is { } window && (window.Bad > 0 || (baseline.IsKnown && baseline.IsSlow(window))))
             {
-                continue;
+                var noticed = Math.Max(applied, i * Window);
+                var isOwn = Incidents.SuspectsAt(noticed, suspects).Exists(each => each.Id == fault.Id);
+                return isOwn ? noticed - applied : null;
             }
-
-            var isNoticed = window.Bad > 0 || (baseline.IsKnown && baseline.IsSlow(window));
-            noticed ??= isNoticed && i * Window < ownUntil ? Math.Max(applied, i * Window) : null;
-            withoutReads += window.Reads.IsLacking ? Window : 0;
-            withoutWrites += window.Writes.IsLacking ? Window : 0;
         }
 
-        var isOwn = noticed is { } at && Incidents.SuspectsAt(at, suspects).Exists(each => each.Id == fault.Id);
-        var detect = isOwn ? noticed - applied : null;
-        return fault with { DetectNs = detect, UnavailableReadNs = withoutReads, UnavailableWriteNs = withoutWrites };
+        return null;
     }
 }

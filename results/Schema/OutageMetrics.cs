@@ -19,8 +19,16 @@ public sealed record SpanMetrics(string Operation, long Offered, long Ok, double
     public long OkLater { get; init; }
 }
 
-/// <summary>The longest read outage and the longest write outage of any single key.</summary>
-public sealed record KeyOutageMetrics(long ReadNs, long WriteNs);
+/// <summary>The longest outage of reads and the longest of writes, whether it affected all keys or only some.</summary>
+public sealed record KeyOutageMetrics(long ReadNs, long WriteNs)
+{
+    /// <summary>Considers the outages that end after the given time.</summary>
+    public static KeyOutageMetrics Of(IEnumerable<Outage> outages, long fromNanos)
+    {
+        var later = outages.Where(outage => outage.EndNs > fromNanos).ToList();
+        return later.Count == 0 ? new(0, 0) : new(later.Max(each => each.ReadNs), later.Max(each => each.WriteNs));
+    }
+}
 
 /// <summary>The fraction of keys that were available, computed for each second of the measurement phase.</summary>
 /// <param name="Seconds">The seconds in which at least one key was unavailable.</param>

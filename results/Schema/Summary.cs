@@ -193,9 +193,7 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public WhileDownMetrics? WhileDown { get; init; }
 
-    /// <summary>
-    /// The longest outage of a single key after the first fault. Null if there was no fault or no operation failed.
-    /// </summary>
+    /// <summary>The longest of the <see cref="Outages"/> from the first fault on. Null without faults.</summary>
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public KeyOutageMetrics? KeyOutage { get; init; }
 
@@ -437,7 +435,7 @@ public sealed record TrafficMetrics(
 /// <summary>
 /// Availability metrics for one fault, in ns. <c>AppliedNs</c>, <c>HealedNs</c> and <c>CaughtUpNs</c> are relative to
 /// the start of the run. <c>FirstSuccessNs</c> and <c>FullRecoveryNs</c> are relative to <c>AppliedNs</c>. The
-/// <c>Unavailable</c> fields sum the windows without a success. A time is null if the event never happened.
+/// <c>Unavailable</c> fields sum the outages attributed to the fault. A time is null if the event never happened.
 /// <c>BySnapshot</c> is true if a restarted Raft node caught up from a peer's snapshot rather than from log entries
 /// alone.
 /// </summary>

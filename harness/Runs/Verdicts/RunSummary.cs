@@ -46,7 +46,6 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         var splits = RunFailovers.SplitBrainsOf(store.RoleRules(), found, directory, disk);
         var (faults, recoveries) = FaultsAndRecoveries(directory, disk, found, conditions, splits ?? [], outages);
         List<SpikeMetrics> spikes = [.. recoveries.Where(each => each.FaultId is null).Select(each => each.ToSpike())];
-        var keyOutage = KeyOutage(disk, found, metrics, rows);
         var outsideOutages = OutsideOutages(directory, disk, found, metrics);
         var budget = Budget(directory, disk, found, metrics);
         disk.Try(() => CsvRows.Write(directory.CpuPath, found.CpuRows));
@@ -120,7 +119,7 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
             Traffic = found.Traffic.Count == 0 ? null : found.Traffic,
             Faults = faults,
             Reactions = found.Reactions.Count == 0 ? null : found.Reactions,
-            KeyOutage = keyOutage,
+            KeyOutage = rows.Min(row => row.AppliedNs) is { } first ? KeyOutageMetrics.Of(outages, first) : null,
             KeyAvailability = store.System.Facts.IsSharded && found.MeasuredFromNanos is { } from
                 ? disk.Try(() => KeyShares.Of(found.History?.Parts ?? [], from, from + metrics.MeasuredNs))
                 : null,
@@ -186,17 +185,6 @@ internal sealed class RunSummary(StoreFacts store, Placement place, LoadSettings
         var ratios = new HitRatios(disk.Try(directory.ReadWindows) ?? []);
         return cache with { Recoveries = ratios.Recoveries(faults, from, from + metrics.MeasuredNs) };
     }
-
-    /// <summary>
-    /// Finds the longest outage of a single key. This needs another pass over the history, so it is done only if a
-    /// fault was applied and operations failed.
-    /// </summary>
-    private static KeyOutageMetrics? KeyOutage(
-        DiskGuard disk, RunFindings found, RunMetrics metrics, IReadOnlyList<FaultRow> faults) =>
-        faults.Min(fault => fault.AppliedNs) is { } first && found.MeasuredFromNanos is { } from
-        && SuccessRule.Failures(metrics.Operations) is not null && found.History is { } history
-            ? disk.Try(() => KeyOutages.Longest(history.Operations, Math.Max(first, from), from + metrics.MeasuredNs))
-            : null;
 
     private (IReadOnlyList<FaultMetrics> Faults, IReadOnlyList<RecoveryMetrics> Recoveries) FaultsAndRecoveries(
         RunDirectory directory, DiskGuard disk, RunFindings found, RunConditions conditions,

@@ -88,18 +88,15 @@ public sealed class FailedOperationTests
     [Fact]
     public void A_dead_shard_is_as_long_an_outage_as_its_keys_have_and_two_outages_are_not_one()
     {
-        // Key 0 times out from 1 s to 11 s. Key 3 is asked for only twice: then, and in a later outage.
-        List<HistoryOperation> history = [Read(3, 5_000, false), Read(3, 30_000, false)];
-        for (int at = 0; at < 20_000; at += 100)
-        {
-            history.Add(Read(at / 100 % 2, at, at % 200 > 0 || at is < 1_000 or >= 11_000));
-        }
+        Outage[] outages =
+        [
+            new(0, 20_000 * Ms, 20_000 * Ms, 20_000 * Ms),
+            new(31_000 * Ms, 41_000 * Ms, 10_000 * Ms, 0) { IsPartial = true },
+            new(50_000 * Ms, 52_000 * Ms, 2_000 * Ms, 1_000 * Ms),
+        ];
 
-        Assert.Equal(new KeyOutageMetrics(9_800 * Ms, 0), KeyOutages.Longest(history, 0, 60_000 * Ms));
-
-        static HistoryOperation Read(long key, long at, bool isOk) => new(
-            1, HistoryKind.Read, key, 0, at * Ms, (at + (isOk ? 1 : 150)) * Ms,
-            isOk ? Outcome.Ok : Outcome.Failed);
+        Assert.Equal(new KeyOutageMetrics(10_000 * Ms, 1_000 * Ms), KeyOutageMetrics.Of(outages, 30_000 * Ms));
+        Assert.Equal(new KeyOutageMetrics(0, 0), KeyOutageMetrics.Of(outages, 60_000 * Ms));
     }
 
     [Fact]

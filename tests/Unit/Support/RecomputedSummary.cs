@@ -298,25 +298,16 @@ internal sealed partial class RecomputedSummary
             Values[$"while_down.operations.{i}.offered"] = down.Count;
             Values[$"while_down.operations.{i}.ok"] = down.Count(o => o.IsOk && o.End <= back);
             Values[$"while_down.operations.{i}.offered_p99_us"] = Micros(down.Select(o => o.Latency), 0.99m);
-            Values[$"faults.0.unavailable_{name}_ns"] = near.Count(w => IsDeaf(w, isRead)) * Window;
+            Values[$"faults.0.unavailable_{name}_ns"] = Values[$"outages.0.{name}_ns"];
 
             Values[$"while_down.operations.{i}.ok_later"] = down.Count(o => o.IsOk && o.End > back);
             Values[$"faults.0.{name}_stall_ns"] = Values[$"outages.0.{name}_ns"];
-
-            var since = Due(isRead, applied, _until);
-            var failed = since.FindAll(o => !o.IsOk);
-            var ofOneKey = failed.Select(end => end.Start - failed.Where(first => first.Key == end.Key
-                && first.End <= end.End
-                && !since.Exists(o => o.IsOk && o.Key == end.Key && o.End > first.End && o.End < end.End))
-                .Min(first => first.Start)).DefaultIfEmpty().Max();
-            Values[$"key_outage.{name}_ns"] = ofOneKey;
+            Values[$"key_outage.{name}_ns"] = Values[$"outages.0.{name}_ns"];
         }
 
         bool HasFailure(long w) => windows[w].Any(o => !o.IsOk);
         bool IsSlow(long w) =>
             isKnown && windows[w].Any(o => o.End - o.Start > Math.Max(10_000 * usual, 50e6));
-        bool IsDeaf(long w, bool isRead) =>
-            windows[w].Any(o => o.IsRead == isRead) && !windows[w].Any(o => o.IsRead == isRead && o.IsOk);
 
         double Median(IEnumerable<long> some) => some.Select(w => windows[w].Where(o => o.IsOk)
                 .GroupBy(o => o.IsRead).Max(kind => Micros(kind.Select(o => o.Latency), 0.99m)))

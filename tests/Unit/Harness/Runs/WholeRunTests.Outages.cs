@@ -27,7 +27,8 @@ public sealed partial class WholeRunTests
         var findings = new Findings(RunData.Load(directory.FullPath));
         Assert.InRange(outage.LengthNs / Milli, 1_250, 1_400);
         Assert.All([summary.Faults[0].WriteStallNs, findings.WriteStallNs], each => Assert.Equal(outage.WriteNs, each));
-        Assert.InRange(summary.KeyOutage!.WriteNs, 1, outage.WriteNs);
+        Assert.Equal(new KeyOutageMetrics(outage.ReadNs, outage.WriteNs), summary.KeyOutage);
+        Assert.Equal(outage.WriteNs, summary.Faults[0].UnavailableWriteNs);
         Assert.Equal(findings.Attempted - findings.Good, outage.Failed);
         Assert.Contains("after kill n1; n1 not answering", Assert.Single(OutageBlocks.Sentences(findings, 1)),
             StringComparison.Ordinal);

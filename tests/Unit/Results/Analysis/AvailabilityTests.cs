@@ -14,8 +14,6 @@ public sealed class AvailabilityTests
         var windows = Windows(0, 300, (i, _) => i is >= 100 and < 105 ? "write-failed" : "ok");
         var metrics = Only(windows, Kill(10 * Second + 50 * Ms, healed: 20 * Second));
         Assert.Equal(0, metrics.DetectNs);
-        Assert.Equal(0, metrics.UnavailableReadNs);
-        Assert.Equal(500 * Ms, metrics.UnavailableWriteNs);
         Assert.Equal(450 * Ms, metrics.FirstSuccessNs);
         Assert.Equal(450 * Ms, metrics.FullRecoveryNs);
         Assert.Equal((4 * 190) + (95 * 200), metrics.OkWhileDown);
@@ -73,7 +71,6 @@ public sealed class AvailabilityTests
     {
         var metrics = Only(Windows(0, 300, (_, _) => "ok"), Kill(10 * Second, healed: 20 * Second));
         Assert.Null(metrics.DetectNs);
-        Assert.Equal((0, 0), (metrics.UnavailableReadNs!.Value, metrics.UnavailableWriteNs!.Value));
         Assert.Equal((0, 0), (metrics.FirstSuccessNs!.Value, metrics.FullRecoveryNs!.Value));
     }
 
@@ -119,7 +116,28 @@ public sealed class AvailabilityTests
         var metrics = Only(
             Windows(0, 200, (i, _) => i >= 100 ? "write-failed" : "ok"), Kill(10 * Second, null));
         Assert.Null(metrics.FirstSuccessNs);
-        Assert.Equal(10 * Second, metrics.UnavailableWriteNs);
+    }
+
+    [Fact]
+    public void A_fault_is_unavailable_for_the_sum_of_its_own_outages_and_that_is_unknown_without_a_list_of_them()
+    {
+        var windows = Windows(0, 300, (i, _) => i is >= 100 and < 105 ? "write-failed" : "ok");
+        FaultRow[] kill = [Kill(10 * Second, healed: 12 * Second)];
+        Outage[] outages =
+        [
+            new(10 * Second, 10_500 * Ms, 0, 500 * Ms), new(12 * Second, 12_200 * Ms, 100 * Ms, 200 * Ms),
+            new(25 * Second, 26 * Second, Second, Second),
+        ];
+
+        Assert.Equal((100 * Ms, 700 * Ms), Unavailable(Incidents.Attribute(outages, AppliedFault.AllOf(kill, []))));
+        Assert.Equal((0, 0), Unavailable([]));
+        Assert.Equal((null, null), Unavailable(null));
+
+        (long?, long?) Unavailable(List<Outage>? listed)
+        {
+            var fault = Assert.Single(Availability.Compute(windows, kill, outages: listed).Faults);
+            return (fault.UnavailableReadNs, fault.UnavailableWriteNs);
+        }
     }
 
     [Fact]
