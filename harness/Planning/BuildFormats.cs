@@ -3,6 +3,7 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
+using Testbed.Harness.Stores;
 using Testbed.Operations;
 
 namespace Testbed.Harness.Planning;
@@ -14,14 +15,7 @@ namespace Testbed.Harness.Planning;
 internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadOnlyList<int>> Stored)
 {
     private const string Schema = "testbed.formats/1";
-    private const string NotAsked = "testbed-node: unknown option";
     private static readonly TimeSpan WaitTimeout = TimeSpan.FromSeconds(20);
-
-    /// <summary>The formats of the first release, assumed for builds that lack the <c>--formats</c> option.</summary>
-    private static readonly BuildFormats FirstRelease = new(6, new Dictionary<string, IReadOnlyList<int>>
-    {
-        ["log"] = [3], ["records"] = [1], ["snapshots"] = [1],
-    });
 
     /// <summary>
     /// Throws <see cref="UsageException"/> unless the old and new builds are compatible for a rolling upgrade.
@@ -103,8 +97,7 @@ internal sealed record BuildFormats(int Wire, IReadOnlyDictionary<string, IReadO
             cancel)
             ?? throw new UsageException($"{name} did not respond to --formats in time; is it a Testbed node program?");
         return result.ExitCode == 0 && Read(result.Output, core) is { } said ? said
-            : result.Errors.Contains(NotAsked, StringComparison.Ordinal) ? FirstRelease
             : throw new UsageException(
-                $"{name} did not report its formats and may not be a Testbed node program: {result.LastLine}");
+                $"{name} did not report its formats and may not be a node program of Testbed {NodeStatus.OldestRelease} or later: {result.LastLine}");
     }
 }

@@ -56,8 +56,8 @@ internal abstract class BuiltInNode
         [.. addresses.Select(address => new NodeProbe(address, certificates))];
 
     /// <summary>
-    /// Returns an error message if a node's wire protocol version differs from the harness's, otherwise null. Such a
-    /// node would reject the client until it times out.
+    /// Returns an error message if a node's wire protocol version differs from the harness's, or the node is too old.
+    /// Otherwise returns null. A node of another wire version would reject the client until it times out.
     /// </summary>
     /// <param name="any">True to check all responding nodes, and false to check only the first.</param>
     public async Task<string?> WireMismatchAsync(
@@ -81,6 +81,11 @@ internal abstract class BuiltInNode
             if (await probe.WireRefusalAsync(address, cancel) is { } refusal)
             {
                 return $"{address}: {refusal}; use the same version for the harness and the nodes";
+            }
+
+            if (await probe.StatusAsync(address, cancel) is { IsTooOld: true })
+            {
+                return $"{address}: {NodeStatus.TooOld}";
             }
 
             if (!any)

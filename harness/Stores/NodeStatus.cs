@@ -14,6 +14,19 @@ namespace Testbed.Harness.Stores;
 internal sealed class NodeStatus(IEnumerable<KeyValuePair<string, string>> said)
     : ReadOnlyDictionary<string, string>(said.ToDictionary(StringComparer.Ordinal))
 {
+    /// <summary>The oldest release whose nodes the harness and today's nodes work with.</summary>
+    public const string OldestRelease = "0.11.0";
+
+    /// <summary>The line that refuses a node which <see cref="IsTooOld"/>. It follows the node's name.</summary>
+    public const string TooOld =
+        $"the node is older than Testbed {OldestRelease}; stop the cluster, and start it with a newer node program";
+
+    /// <summary>
+    /// True if the node predates <see cref="OldestRelease"/>. Nodes do not report their release, but that one added
+    /// <c>store_used_bytes</c>. A node that is still reading its log reports neither field.
+    /// </summary>
+    public bool IsTooOld => ContainsKey("store_total_bytes") && !ContainsKey("store_used_bytes");
+
     public string Name => Text("node");
 
     public string Strategy => Text("strategy");

@@ -26,8 +26,7 @@ internal sealed class OwnNodeLauncher(SystemDescription system) : NodeLauncher
         ];
         foreach (var option in system.Options)
         {
-            // Omit defaults, because older node versions do not support every option.
-            if (node.Layout.Settings[option] is { } value && value != option.Default)
+            if (node.Layout.Settings[option] is { } value)
             {
                 words.AddRange([option.Name, value]);
             }

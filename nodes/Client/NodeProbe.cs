@@ -195,8 +195,7 @@ public sealed class NodeProbe : IDisposable
     }
 
     /// <summary>
-    /// Returns the node's local state for these keys; see <c>Peek</c> in testbed.proto. Returns null if the call fails,
-    /// as it does on 0.1.0 nodes.
+    /// Returns the node's local state for these keys; see <c>Peek</c> in testbed.proto. Returns null if the call fails.
     /// </summary>
     public async Task<(ulong Mark, ReadOnlyMemory<byte> Head)[]?> PeekAsync(
         IReadOnlyList<byte[]> keys, bool repair, CancellationToken cancel)

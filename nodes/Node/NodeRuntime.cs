@@ -74,7 +74,7 @@ internal sealed class NodeRuntime(NodeOptions options, TimeProvider time, Cancel
 
     /// <summary>
     /// Returns the reason for rejecting a handshake, or null if it is acceptable. Cluster names are compared only if
-    /// both this node and the caller have one. Clients and nodes from the first release do not send a name.
+    /// both this node and the caller have one.
     /// </summary>
     public string? Refusal(in FrameHello hello, string cluster) =>
         Hello.Refusal(hello) ?? (cluster.Length > 0 && Cluster is { } ours && cluster != ours

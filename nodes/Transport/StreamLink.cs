@@ -40,7 +40,7 @@ internal sealed record LinkSettings
     /// <summary>The cluster's certificate, or null to disable TLS.</summary>
     public SharedCertificate? Certificate { get; init; }
 
-    /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that lack the raw transport.</summary>
+    /// <summary>True to always use gRPC. Otherwise gRPC is used only for nodes that accept nothing else.</summary>
     public bool UsesGrpc { get; init; }
 
     public NodeDistances Distances { get; init; } = NodeDistances.None;

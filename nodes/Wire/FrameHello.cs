@@ -6,7 +6,7 @@ namespace Testbed.Wire;
 /// The handshake, which is the only message in a stream's first frame. The caller identifies itself and describes the
 /// cluster that it expects. The node replies with its own handshake, or rejects the stream with a status that gives the
 /// reason. Only the leading type and version bytes are the same in all wire versions. The cluster name, if configured,
-/// is sent separately: gRPC carries it in <see cref="ClusterHeader"/>, which nodes of the first release ignore.
+/// is sent separately: gRPC carries it in <see cref="ClusterHeader"/>.
 /// </summary>
 /// <param name="Strategy"><c>raft</c> or <c>ecc</c>.</param>
 /// <param name="DataElements">The number of data elements (k) in the erasure code, or 0 for Raft.</param>

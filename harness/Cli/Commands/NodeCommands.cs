@@ -60,6 +60,7 @@ internal static class NodeCommands
         await using var host =
             await PersistentHost.LockAsync(ClusterTarget.StatePath(spec), TimeProvider.System, cancel);
         await using var cluster = await PersistentCluster.OpenAsync(host, cancel);
+        await cluster.RefuseOldNodesAsync(cancel);
         using var line = new ProgressLine(context);
         (cluster.Force, cluster.Progress) = (spec.Get(Force), line.Show);
         var done = await act(cluster);

@@ -58,6 +58,16 @@ internal sealed class PersistentCluster(Cluster cluster) : IAsyncDisposable
             node => State.Members[node].Removed), statuses);
     }
 
+    /// <summary>Throws if a running node is too old, because a change could start a new node beside it.</summary>
+    public async Task RefuseOldNodesAsync(CancellationToken cancel)
+    {
+        var (_, statuses) = await LookAsync(cancel);
+        if (statuses.FirstOrDefault(status => status is { IsTooOld: true }) is { } old)
+        {
+            throw new NodeControlException($"{old.Name}: {NodeStatus.TooOld}");
+        }
+    }
+
     public async Task<string> EndAsync(int node, bool orderly, CancellationToken cancel)
     {
         var done = orderly ? "stopped" : "killed";

@@ -38,9 +38,7 @@ internal static class RunBytes
     private static (long? Payload, long? Total) Stored(RunFindings found)
     {
         var payload = found.FinalSample.Sum(r => r.StorePayloadBytes ?? 0);
-
-        // Nodes before 0.11.0 report only their total, which includes free space.
-        var total = found.FinalSample.Sum(r => r.StoreUsedBytes ?? r.StoreTotalBytes ?? 0);
+        var total = found.FinalSample.Sum(r => r.StoreUsedBytes ?? 0);
         var before = found.SampleBefore.Sum(r => r.StorePayloadBytes ?? 0);
         var own = Math.Max(0, payload - before);
         return (own, before == 0 || payload == 0 ? total : (long)(total * ((double)own / payload)));

@@ -9,9 +9,10 @@ namespace Testbed.Harness.Series.Gate;
 /// <summary>
 /// The cost counters that a node program reported, or a one-line message that explains why they are unavailable.
 /// </summary>
-/// <param name="HasFailed">True if the program supports <c>--costs</c> but crashed, hung or printed invalid
-/// output.</param>
-internal sealed record CostAnswer(CostSheet? Sheet, string? Problem = null, bool HasFailed = false);
+internal sealed record CostAnswer(CostSheet? Sheet, string? Problem = null)
+{
+    public bool HasFailed => Sheet is null;
+}
 
 /// <summary>Runs a node program with <c>--costs</c> to get its per-operation counters.</summary>
 internal static class CostProbe
@@ -39,12 +40,6 @@ internal static class CostProbe
             return Failure("did not finish within a minute when run with --costs");
         }
 
-        // Older node programs reject --costs with a usage error.
-        if (result.ExitCode == ExitCodes.Usage)
-        {
-            return new CostAnswer(null, $"{build.Name} is too old to report cost counters");
-        }
-
         if (result.ExitCode != ExitCodes.Ok)
         {
             return Failure($"failed with exit code {result.ExitCode} when run with --costs: {result.LastLine}");
@@ -53,6 +48,6 @@ internal static class CostProbe
         return CostSheet.Read(result.Output) is { } sheet ? new CostAnswer(sheet)
             : Failure("printed no counters when run with --costs");
 
-        CostAnswer Failure(string what) => new(null, TableLayout.Printable($"{build.Name} {what}"), HasFailed: true);
+        CostAnswer Failure(string what) => new(null, TableLayout.Printable($"{build.Name} {what}"));
     }
 }

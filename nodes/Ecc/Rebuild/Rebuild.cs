@@ -53,8 +53,11 @@ internal sealed class Rebuild
     /// <summary>The number of lanes that may wait for responses at once.</summary>
     internal CatchUpWindow Window { get; }
 
-    /// <summary>The peers that can add their elements to a listing.</summary>
-    internal uint Offering { get; private set; }
+    /// <summary>
+    /// The peers that have served a listing since their link came up. Only they are asked to add their elements,
+    /// because such a listing is awaited without asking other peers.
+    /// </summary>
+    internal uint Serving { get; private set; }
 
     internal long RebuiltBytes => _lanes.Sum(l => l.RebuiltBytes);
 
@@ -180,12 +183,11 @@ internal sealed class Rebuild
         return isFree;
     }
 
-    /// <summary>The peer may come back as an older release.</summary>
-    internal void LinkDown(int node) => Offering &= ~(1u << node);
+    internal void LinkDown(int node) => Serving &= ~(1u << node);
 
     internal void OnScanReply(int node, in EccSlotScanReply reply, int messageBytes)
     {
-        Offering |= reply.OffersElements ? 1u << node : 0;
+        Serving |= reply.Head.Ready ? 1u << node : 0;
         Take(reply.Head, messageBytes);
         foreach (var lane in _lanes)
         {

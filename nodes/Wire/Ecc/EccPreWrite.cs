@@ -20,8 +20,7 @@ public enum EccStoreStatus : byte
     Refused = 3,
 
     /// <summary>
-    /// The node's store is full. Nothing was stored. For compatibility with the first release, this is encoded as
-    /// <see cref="Refused"/> without a version.
+    /// The node's store is full. Nothing was stored. On the wire, this is <see cref="Refused"/> without a version.
     /// </summary>
     Full = 4,
 }

@@ -28,8 +28,7 @@ public readonly record struct EccSlotScan(
 
     /// <summary>
     /// Asks the peer to add its element to each small finalised version whose width exceeds this number. Peers with the
-    /// ranks 0, 1, 2 and so on thus send just enough elements. Must be null unless the peer has shown
-    /// <see cref="EccSlotScanReply.OffersElements"/>.
+    /// ranks 0, 1, 2 and so on thus send just enough elements. Null asks for no elements.
     /// </summary>
     public byte? Rank { get; init; }
 
@@ -74,16 +73,13 @@ public readonly record struct EccSlotScan(
 
 /// <summary>The reply to an <see cref="EccSlotScan"/>.</summary>
 /// <param name="Head">The common reply header. <c>Ready</c> refers to the first group's slot, and <c>Fin</c>
-/// only holds <see cref="OffersElements"/>.</param>
+/// only holds <see cref="Offer"/>.</param>
 /// <param name="Next">The group at which to continue the scan. The entries of all earlier groups are complete.</param>
 /// <param name="Entries">The unordered entries, to be read with <see cref="EccSlotEntry.TryRead"/>.</param>
 public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, ReadOnlyMemory<byte> Entries)
 {
-    /// <summary>The <c>Fin</c> of a peer that offers elements. Nodes before 0.9.0 send none, and ignore it.</summary>
+    /// <summary>The <c>Fin</c> of a ready peer. Nodes of 0.11.0 send a rank only after they have seen it.</summary>
     public static EccVersion Offer => new(1);
-
-    /// <summary>True if the peer understands <see cref="EccSlotScan.Rank"/>.</summary>
-    public bool OffersElements => Head.Fin == Offer;
 
     public int MaxBytes => EccReplyHead.MaxBytes + 8 + Entries.Length;
 

@@ -55,8 +55,7 @@ public enum RaftMessageKind : byte
     Admin = 31,
 
     /// <summary>
-    /// Reports a node's incarnation and known voters, in reply to a <see cref="Join"/> without a nonce. Nodes of the
-    /// first release never send that query, so they never receive this message.
+    /// Reports a node's incarnation and known voters, in reply to a <see cref="Join"/> without a nonce.
     /// </summary>
     Account = 32,
 }
