@@ -18,6 +18,4 @@ public enum ClusterKind
 public static class ClusterKinds
 {
     public static string Name(this ClusterKind kind) => kind.ToString().ToLowerInvariant();
-
-    public static ClusterKind Parse(string name) => Enum.Parse<ClusterKind>(name, ignoreCase: true);
 }

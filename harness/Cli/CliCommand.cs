@@ -121,9 +121,6 @@ internal sealed class CliCommand : Command
         }
     }
 
-    /// <summary>Sets a synchronous action.</summary>
-    public CliCommand Does(Func<ParseResult, int> action) => Does((parse, _) => action(parse));
-
     /// <summary>
     /// Sets a synchronous action that needs no cleanup. On cancellation, the command returns without waiting for the
     /// action.

@@ -54,10 +54,6 @@ internal static class KubeRefusal
         };
     }
 
-    /// <summary>Returns the message for an error response.</summary>
-    /// <param name="body">A Kubernetes Status object, or arbitrary text from a proxy.</param>
-    public static string Of(HttpStatusCode status, string body) => Said(status, WordsOf(status, body));
-
     /// <summary>Creates the exception for an unusable kubeconfig.</summary>
     public static KubeException OfConfig(Exception e)
     {

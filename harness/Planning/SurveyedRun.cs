@@ -48,9 +48,6 @@ internal record SurveyedRun(RunRequest Request, StoreFacts Store)
 
     public ulong Seed => Request.Seed;
 
-    public SurveyedRun Deriving<T>(Flag<T> flag, T value) =>
-        this with { Request = Request.With(Request.Spec.Derive(flag, value)) };
-
     public SurveyedRun Noting(string? note) => note is null ? this : this with { Adjustments = [.. Adjustments, note] };
 
     public SurveyedRun With(Adjustment? adjustment)

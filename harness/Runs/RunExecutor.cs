@@ -53,8 +53,7 @@ internal static class RunExecutor
 
         var dataSet = run.DataSet is { } set
             ? await DataSetRun.BeginAsync(
-                run.ConnectToDataSetAsync, set, workload, run.Load, run.Store.HasSideWrites, run.Time,
-                cancel)
+                run.ConnectToDataSetAsync, set, workload, run.Store.HasSideWrites, run.Time, cancel)
             : null;
         var started = run.Time.GetUtcNow();
         var directory = RunDirectory.Create(

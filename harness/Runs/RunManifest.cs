@@ -140,7 +140,6 @@ internal static class RunManifest
         ["namespace"] = o.Place.Kube.Namespace ?? "",
         ["harness_image"] = o.Place.Kube.Image,
         ["machine_wait_ns"] = Text(o.Place.Kube.MachineWaitNanos),
-        ["label"] = o.Output.Labels.FirstOrDefault() ?? "",
         ["results"] = o.Output.ResultsRoot,
         ["lying_nodes"] = string.Join(',', o.Place.LyingNodes),
         ["plant"] = o.Place.Plant ?? "",
@@ -152,12 +151,12 @@ internal static class RunManifest
         ["limits_file"] = o.Thresholds.LimitsFile ?? "",
     };
 
-    /// <summary>Returns the store-specific options. Options that belong to other stores get an empty value.</summary>
+    /// <summary>Returns the store-specific options.</summary>
     private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunPlan run)
     {
-        foreach (var option in KnownSystems.Options)
+        foreach (var option in run.System.Options)
         {
-            yield return new(option.Key, run.System.Options.Contains(option) ? run.Store.Settings[option] ?? "" : "");
+            yield return new(option.Key, run.Store.Settings[option] ?? "");
         }
 
         if (run.Load.Retries > 0)

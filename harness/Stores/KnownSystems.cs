@@ -1,5 +1,4 @@
 using Testbed.Harness.Stores.External;
-using Testbed.Simulator;
 
 namespace Testbed.Harness.Stores;
 
@@ -33,7 +32,4 @@ internal static class KnownSystems
     /// <summary>Returns the first system that supports the option.</summary>
     public static SystemDescription OwnerOf(SystemOption option) =>
         All.First(system => system.Options.Contains(option));
-
-    public static SystemDescription Of(SimulatedStrategy simulated) =>
-        All.First(system => system.BuiltIn?.Simulated == simulated);
 }

@@ -92,9 +92,6 @@ public sealed class MemoryLogDirectory : ILogDirectory
     /// <summary>Simulates a process crash. Unsynced writes stay in the cache.</summary>
     public void Kill() => Life++;
 
-    /// <summary>Simulates a power failure that loses all unsynced changes.</summary>
-    public void Crash() => Crash(static () => false);
-
     /// <summary>
     /// Simulates a power failure. <paramref name="keep"/> decides for each unsynced change, sector by sector, whether
     /// it reached the disk. Use a seeded random generator.

@@ -58,7 +58,7 @@ internal static class Metrics
             with { Name = "cpu", Topic = "CPU time", IsOfProcesses = true, Follows = ["node-cpu"] },
         Compared(NodeCpu, "node CPU per operation", Units.Micros, Whole(
             "node_cpu_us_per_op", "CPU time of all nodes per operation", ThresholdUnit.Micros, MetricSource.Host,
-            run => run.Bytes.CpuMicrosPerOperation) with { Also = [NodeCpu, "node-cpu"] })
+            run => run.Bytes.CpuMicrosPerOperation))
             with { Name = "node-cpu", Topic = "CPU time", IsOfProcesses = true, AlphaWeight = NodeCpuAlphaWeight },
         Lower(BusiestNodeCpu, "busiest node's CPU per op", BusiestNodeCpuMicros, Units.Micros)
             with { IsOfProcesses = true },
@@ -89,7 +89,7 @@ internal static class Metrics
         Compared(HitRatio, "hit ratio", CacheText.Ratio,
             new(HitRatio, "share of the answered reads that found a value",
                 ThresholdUnit.Share with { Example = "90%" }, PhaseValues.HitRatio)
-                { Also = ["hit_rate"], Thing = "read", IsAbout = CacheMetrics.IsLookup },
+                { Thing = "read", IsAbout = CacheMetrics.IsLookup },
             appliesTo: f => f.Run.Summary.Cache is not null) with { Direction = Direction.HigherIsBetter },
         .. LatencyPoint.All.Select(point => Limited(Slowest("read", OperationNames.IsRead, point))),
         .. LatencyPoint.All.Select(point =>
@@ -116,8 +116,7 @@ internal static class Metrics
             new("aborted", "share of transactions rolled back because of a conflict", ThresholdUnit.Share,
                 (run, phase) => PhaseValues.Part(run, phase, "aborted transactions", o => o.Aborted))
             {
-                Also = ["abort_rate"], Thing = "transaction",
-                IsAbout = name => OperationNames.Find(name) == OperationType.Append,
+                Thing = "transaction", IsAbout = name => OperationNames.Find(name) == OperationType.Append,
             },
             appliesTo: f => f.Run.Summary.AbortRate is not null),
         Limited(new("lost", "share of acknowledged writes that are lost, or after which reads saw only an older "
@@ -271,7 +270,7 @@ internal static class Metrics
         Limited(new(thing is null ? "downtime" : $"{thing}s.downtime", Silence, ThresholdUnit.Time,
             (run, phase) => PhaseValues.Down(run, phase, thing, isAbout, nanos))
         {
-            Also = thing is null ? [] : [$"{thing}.downtime"], Thing = thing, IsAbout = isAbout, IsOfIncidents = true,
+            Thing = thing, IsAbout = isAbout, IsOfIncidents = true,
         });
 
     private static Metric Age(string point, Func<StalenessRow, long> nanos) => Limited(new(

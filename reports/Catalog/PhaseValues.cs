@@ -61,7 +61,7 @@ internal static class PhaseValues
 
         if (run.Downtime?.FirstOrDefault(d => d.Phase == phase) is not { } down)
         {
-            return MetricValue.Without("downtime measurement (the run is from an earlier release)");
+            return MetricValue.Without("downtime measurement");
         }
 
         var value = new MetricValue(nanos(down), thing is null ? "downtime" : $"downtime of {thing}s");
@@ -84,7 +84,7 @@ internal static class PhaseValues
     {
         if (run.Outages is not { } outages)
         {
-            return MetricValue.Without("downtime measurement (the run is from an earlier release)");
+            return MetricValue.Without("downtime measurement");
         }
 
         long longest = outages.Select(outage => outage.LengthNs).Append(run.Failovers?.WorstWritesDownNs ?? 0).Max();
@@ -120,7 +120,7 @@ internal static class PhaseValues
     public static MetricValue Recovery(Summary run)
     {
         const string Words = "the time to recover";
-        IReadOnlyList<RecoveryMetrics> all = RecoveryMetrics.AllOf(run);
+        IReadOnlyList<RecoveryMetrics> all = run.Recoveries;
         if (RecoveryMetrics.Worst(all) is not { } worst)
         {
             return MetricValue.Without("fault or spike");

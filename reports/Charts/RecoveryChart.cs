@@ -16,8 +16,8 @@ internal static class RecoveryChart
         }
 
         TimeFrame frame = new(findings);
-        Mark[] bands = [.. RecoveryMetrics.AllOf(findings.Run.Summary).SelectMany(each => Band(each, findings.Clock))];
-        TextMark label = Label(RecoveryMetrics.WorstOf(findings.Run.Summary)!, findings.Clock, frame.X);
+        Mark[] bands = [.. findings.Run.Summary.Recoveries.SelectMany(each => Band(each, findings.Clock))];
+        TextMark label = Label(RecoveryMetrics.Worst(findings.Run.Summary.Recoveries)!, findings.Clock, frame.X);
         Panel load = StageCharts.Load(findings, frame).Single();
         Panel latency = TimelineChart.Latency(frame, findings);
         Panel[] panels =

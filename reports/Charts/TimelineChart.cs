@@ -155,7 +155,7 @@ internal static class TimelineChart
 
     /// <summary>
     /// Marks the windows of the listed outages in which no operation succeeded. At a low rate, a store that is merely
-    /// slow has such windows too. Runs before 0.6.0 list no outages.
+    /// slow has such windows too. If the outages are unknown, all such windows are marked.
     /// </summary>
     internal static bool[] OutageWindows(WindowSeries series, Findings findings)
     {

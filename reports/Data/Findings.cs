@@ -22,9 +22,6 @@ internal sealed class Findings
         Deepest = Downtime.Deepest([.. Faults.Where(span => takesAway(span.Kind))]);
         DeepestFaults =
             [.. Faults.Where(span => takesAway(span.Kind) && span.Gone < Deepest?.End && span.Back > Deepest?.Start)];
-        WhileDown = run.Summary.WhileDown ?? Downtime.WhileDown(
-            run.Summary, [.. run.Faults.Where(row => takesAway(row.Kind))], run.Manifest.Nodes,
-            () => OperationTimes.Of(run.Windows));
         Incidents = Results.Incidents.Of(run.Summary, run.Faults);
         FaultOutages = Incidents.SelectMany(each => each.Outages).ToHashSet();
         Stops = OutsideStops.Of(run);
@@ -110,11 +107,8 @@ internal sealed class Findings
     /// <summary>The faults that took the nodes down in <see cref="Deepest"/>.</summary>
     public IReadOnlyList<FaultSpan> DeepestFaults { get; }
 
-    /// <summary>
-    /// Client metrics for the interval with the most nodes down. If the summary lacks them, they are derived from the
-    /// windows and only the counts are valid.
-    /// </summary>
-    public WhileDownMetrics? WhileDown { get; }
+    /// <summary>Client metrics for the interval with the most nodes down.</summary>
+    public WhileDownMetrics? WhileDown => Run.Summary.WhileDown ?? Run.Estimates.WhileDown;
 
     /// <summary>Per-operation metrics for the whole measurement, in display order.</summary>
     public IReadOnlyList<OperationSummary> Total { get; }
@@ -212,20 +206,11 @@ internal sealed class Findings
             return null;
         }
 
-        long? stall = FaultOutages.Where(outage => outage.LengthOf(isRead) > 0)
+        return FaultOutages.Where(outage => outage.LengthOf(isRead) > 0)
             .Select(outage => (long?)outage.LengthOf(isRead))
             .Append(LongestAtFaults(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs))
+            .Append(isRead ? Run.Estimates.ReadStallNs : Run.Estimates.WriteStallNs)
             .Max();
-        if (Run.Summary.Outages is not null)
-        {
-            return stall;
-        }
-
-        // Runs before 0.6.0 recorded no outages, so their stall is estimated, and may include a timeout.
-        long? ofWindows = (isRead ? Reads : Writes)
-            .StallNs(Faults.Min(f => f.Start), Faults.Max(f => f.End) + AfterHealSeconds);
-        long? ofOneKey = isRead ? Run.Summary.KeyOutage?.ReadNs : Run.Summary.KeyOutage?.WriteNs;
-        return ofWindows is null ? null : new[] { stall, ofWindows, ofOneKey }.Max();
     }
 
     private bool HasMetrics(string phase) => Ordered(phase).Any();

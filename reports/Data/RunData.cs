@@ -40,7 +40,6 @@ public sealed record RunData
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
-    /// <summary>The rows of <c>roles.csv</c>. Empty for runs before 0.9.0, and if the harness was killed.</summary>
     public IReadOnlyList<RoleRow> RoleRows { get; init; } = [];
 
     public IReadOnlyList<CpuRow> Cpu { get; init; } = [];
@@ -51,6 +50,9 @@ public sealed record RunData
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
+
+    /// <summary>Stand-ins for figures that the summary lacks.</summary>
+    public Estimates Estimates { get; init; } = new();
 
     /// <summary>
     /// Loads a run directory or a link to one, even if the run ended before writing its summary. Throws
@@ -67,7 +69,7 @@ public sealed record RunData
         Manifest manifest = run.ReadManifest();
         IReadOnlyList<WindowRow> windows = ReadTable(run.ReadWindows);
         IReadOnlyList<FaultRow> faults = run.ReadFaults();
-        return new RunData
+        return RunUpgrade.Of(new RunData
         {
             DirectoryPath = ShortestPath(run.FullPath),
             Manifest = manifest,
@@ -82,15 +84,13 @@ public sealed record RunData
             Pauses = CsvRows.Read<PauseRow>(run.PausesPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
-        };
+        });
 
         IReadOnlyList<T> ReadTable<T>(Func<IReadOnlyList<T>> read) =>
             isDeferred ? new DeferredRows<T>(read) : read();
     }
 
-    /// <summary>Builds the timeline of roles, from the samples of the nodes if the run recorded none.</summary>
-    public RoleTimeline Roles() =>
-        RoleRows.Count > 0 ? new(RoleRows.Select(row => row.ToSpan())) : RoleTimeline.OfSamples(Nodes);
+    public RoleTimeline Roles() => new(RoleRows.Select(row => row.ToSpan()));
 
     /// <summary>Makes a path relative if it is under the current directory, as a user would type it.</summary>
     private static string ShortestPath(string path)

@@ -85,33 +85,6 @@ internal sealed class WindowSeries
         return isOut;
     }
 
-    /// <summary>
-    /// Returns the longest time without a response in [from, to) seconds. This is the larger of two values: the longest
-    /// series of windows in which every scheduled operation failed, and the highest latency, including timeouts. The
-    /// first captures outages in which operations fail, the second outages in which they block.
-    /// </summary>
-    public long? StallNs(double from, double to)
-    {
-        double slowestUs = 0;
-        int first = -1;
-        int longest = 0;
-        bool any = false;
-        for (int i = 0; i < Seconds.Length; i++)
-        {
-            if (Seconds[i] < from - (WindowNs / 1e9) || Seconds[i] >= to || All[i] == 0)
-            {
-                continue;
-            }
-
-            any = true;
-            slowestUs = Math.Max(slowestUs, double.IsNaN(MaxUs[i]) ? 0 : MaxUs[i]);
-            first = Answered[i] > 0 ? -1 : first < 0 ? i : first;
-            longest = first < 0 ? longest : Math.Max(longest, i - first + 1);
-        }
-
-        return any ? Math.Max((long)(slowestUs * 1e3), longest * WindowNs) : null;
-    }
-
     /// <summary>Builds the series for the selected operations, spanning all of the run's windows.</summary>
     public static WindowSeries Of(RunData run, ReportClock clock, Func<string, bool> wanted)
     {

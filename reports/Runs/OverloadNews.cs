@@ -15,7 +15,7 @@ internal static class OverloadNews
     {
         Summary summary = findings.Run.Summary;
         StageSteps steps = new(summary);
-        IReadOnlyList<RecoveryMetrics> all = RecoveryMetrics.AllOf(summary);
+        IReadOnlyList<RecoveryMetrics> all = summary.Recoveries;
         RecoveryMetrics? worst = RecoveryMetrics.Worst(all);
         bool isOfSpike = worst is { FaultId: null };
 
@@ -126,8 +126,8 @@ internal static class OverloadNews
         FaultMetrics fault = summary.Faults.First(each => each.Id == recovery.FaultId);
         bool hasStages = summary.Stages is not null;
 
-        // A closed loop has no backlog, and its goodput varies by itself. Earlier releases recorded no reliable state.
-        if (!findings.Run.Manifest.Load.IsPaced || summary.Recoveries is null || (fault.HealedNs is null && !hasStages))
+        // A closed loop has no backlog, and its goodput varies by itself.
+        if (!findings.Run.Manifest.Load.IsPaced || (fault.HealedNs is null && !hasStages))
         {
             return null;
         }

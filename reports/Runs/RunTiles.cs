@@ -77,7 +77,7 @@ internal static class RunTiles
     {
         if (findings.Run.Summary.Spikes is [_, ..])
         {
-            int count = RecoveryMetrics.AllOf(findings.Run.Summary).Count;
+            int count = findings.Run.Summary.Recoveries.Count;
             yield return new KeyTile("recovery", StageFigures.RecoveryOrBound(findings),
                 count > 1 ? $"the worst of {Units.Count(count)}" : "after the spike");
         }

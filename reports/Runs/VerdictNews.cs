@@ -17,12 +17,9 @@ internal static class VerdictNews
         NewsRank rank = summary.Verdict == VerdictKind.Invalid ? NewsRank.Violation : NewsRank.NotTested;
         IReadOnlyList<Cause> causes = VerdictTable.Deciding(summary.Causes);
         string? title = causes is [var first, ..] ? TitleOf(first.Kind) : null;
-        IEnumerable<string> texts = summary.CheckReason switch
-        {
-            null => [summary.VerdictReason],
-            string broken when causes is [{ Kind: CauseKind.PromiseBroken }, ..] => [broken],
-            _ => causes.Take(rank == NewsRank.Violation ? 1 : causes.Count).Select(cause => cause.Detail).Distinct(),
-        };
+        IEnumerable<string> texts =
+            causes is [{ Kind: CauseKind.PromiseBroken }, ..] && summary.CheckReason is { } broken ? [broken]
+            : causes.Take(rank == NewsRank.Violation ? 1 : causes.Count).Select(cause => cause.Detail).Distinct();
         string? next = causes.Select(cause => cause.Remedy).OfType<string>().FirstOrDefault();
         if (summary.Check.Counterexample is not null && rank == NewsRank.Violation)
         {
@@ -80,10 +77,7 @@ internal static class VerdictNews
         bool isAsked = findings.Question == RunQuestion.None;
         bool isPromised = summary.Promises.FirstOrDefault(each => each.Held == true)?.IsPromised != false;
         bool matters = isAsked || (isPromised && findings.Question != RunQuestion.Failovers);
-
-        // The reason of an earlier release would repeat other news.
-        string? held = summary.CheckReason ?? (isAsked ? summary.VerdictReason : null);
-        if (summary.Verdict == VerdictKind.Valid && matters && held is not null)
+        if (summary.Verdict == VerdictKind.Valid && matters && summary.CheckReason is { } held)
         {
             yield return new News(isAsked ? NewsRank.Checked : NewsRank.Aftermath, held);
         }
@@ -111,13 +105,6 @@ internal static class VerdictNews
     private static IEnumerable<string> Gaps(Findings findings)
     {
         Summary summary = findings.Run.Summary;
-
-        // The reason of an earlier release says all this.
-        if (summary.CheckReason is null)
-        {
-            return [];
-        }
-
         bool areFailuresTold = findings.Question != RunQuestion.None || RunHeadline.FailedShare(findings) is not null;
         string?[] gaps =
         [

@@ -61,14 +61,6 @@ internal static class FaultSentences
     /// </summary>
     public static IEnumerable<string> Around(Findings findings)
     {
-        // Since 0.8.0 the summary lists the failovers, and the headline says this.
-        if (findings.Run.Summary.Failovers is null
-            && LeaderKills.WithoutSuccessor(findings.Run).FirstOrDefault() is { } kill)
-        {
-            yield return $"no failover: no successor was seen in the {Units.Nanos(kill.HealRequestedNs - kill.AppliedNs)} "
-                + $"for which the primary {kill.Node} was down; to wait longer, raise --failover-wait";
-        }
-
         if (findings.Run.Summary.Upgrade is { } upgrade)
         {
             yield return Upgrade(upgrade);
@@ -119,7 +111,7 @@ internal static class FaultSentences
         }
 
         IEnumerable<RecoveryMetrics> recoveries =
-            RecoveryMetrics.AllOf(findings.Run.Summary).Where(each => each.FaultId is not null);
+            findings.Run.Summary.Recoveries.Where(each => each.FaultId is not null);
         if (RecoveryMetrics.Worst(recoveries) is { } worst)
         {
             yield return Recovery(worst, findings);
@@ -149,8 +141,7 @@ internal static class FaultSentences
             text += $", {Units.Count(metrics.OkLater)} of them only after {end}";
         }
 
-        return summary.WhileDown is not null && metrics.OfferedP99Us is double p99
-            ? $"{text} (p99 {Units.Micros(p99)})" : text;
+        return metrics.OfferedP99Us is double p99 ? $"{text} (p99 {Units.Micros(p99)})" : text;
     }
 
     /// <summary>Names the faults that took the most nodes down, unless the run had only those kills.</summary>
@@ -178,9 +169,8 @@ internal static class FaultSentences
             RecoveryState.TooShort => $"{Unmeasured}: the run must continue for {Units.Nanos(RecoveryMetrics.MinObservedNanos)} after the last node rejoins",
             RecoveryState.Disturbed => "whether latency recovered is unknown, because the machine was disturbed",
             RecoveryState.GoodputDown => $"goodput {missed}",
-
-            // Releases before 0.9.0 did not record which of the two stayed bad.
-            _ => findings.Run.Summary.Recoveries is null ? $"goodput or latency {missed}" : $"latency {missed}",
+            RecoveryState.LatencyHigh => $"latency {missed}",
+            _ => $"goodput or latency {missed}",
         };
     }
 

@@ -81,8 +81,8 @@ public static class NoiseText
     }
 
     /// <summary>
-    /// Describes the CPU taken by other programs and the host during measurement. Returns an empty list for runs from
-    /// earlier releases.
+    /// Describes the CPU taken by other programs and the host during measurement. Returns an empty list if the run
+    /// has no figures of the machine or of the harness.
     /// </summary>
     internal static IReadOnlyList<string> Machine(Summary summary) => summary.Disturbance switch
     {

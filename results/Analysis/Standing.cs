@@ -20,7 +20,6 @@ public enum Look
 /// <param name="Look">The display style, which is <c>Good</c> only for an unqualified VALID.</param>
 public sealed record Standing(string Word, Look Look)
 {
-    /// <summary>Returns the status of a run. Also supports summaries written by earlier releases.</summary>
     public static Standing Of(Summary summary)
     {
         var word = summary.Verdict.Headline();

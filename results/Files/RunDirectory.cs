@@ -61,8 +61,6 @@ public sealed class RunDirectory
     /// <summary>The log directory, with one file per node.</summary>
     public string LogDirectory => In("logs");
 
-    public string ReportDirectory => In("report");
-
     public string In(params ReadOnlySpan<string> parts) => Path.Combine([FullPath, .. parts]);
 
     /// <summary>
@@ -212,8 +210,8 @@ public sealed class RunDirectory
     /// Reads manifest.json; throws <see cref="ResultsException"/> when it is missing or malformed.
     /// </summary>
     public Manifest ReadManifest() =>
-        ResultsJson.Read(ManifestPath, ResultsJson.Default.Manifest, "testbed.manifest/1")
-        ?? throw new ResultsException($"'{FullPath}' has no manifest.json.");
+        ResultsJson.Read(ManifestPath, ResultsJson.Default.Manifest, "testbed.manifest/1") is { } manifest
+            ? ResultUpgrade.Of(manifest) : throw new ResultsException($"'{FullPath}' has no manifest.json.");
 
     /// <summary>
     /// Reads summary.json. Returns null if it was never written, for example because the harness was killed.
@@ -227,14 +225,12 @@ public sealed class RunDirectory
             throw new ResultsException($"{SummaryPath} is malformed: a failover names an outage that it lacks.");
         }
 
-        return summary;
+        return summary is null ? null : ResultUpgrade.Of(summary);
     }
 
     /// <summary>Reads checks/verdict.json; null when the history was not checked.</summary>
     public VerdictFile? ReadVerdict() =>
         ResultsJson.Read(VerdictPath, ResultsJson.Default.VerdictFile, "testbed.verdict/1");
-
-    public bool IsComplete() => ReadSummary() is { Complete: true };
 
     /// <summary>Reads windows.csv. Returns an empty list if the file is missing.</summary>
     public IReadOnlyList<WindowRow> ReadWindows() => CsvRows.Read<WindowRow>(WindowsPath);

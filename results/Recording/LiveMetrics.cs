@@ -9,14 +9,11 @@ namespace Testbed.Results;
 /// <param name="GoodputPerSecond">The rate of operations with an ok or not-found outcome.</param>
 /// <param name="ReadP99Us">The p99 latency of successful reads and scans, or null if there were none.</param>
 /// <param name="WriteP99Us">The p99 latency of all other successful operations, or null if there were none.</param>
-/// <param name="FailuresPerSecond">The rate of operations with a failed, unknown or corrupt outcome.</param>
 /// <param name="Ok">The number of successful operations so far.</param>
 /// <param name="Failures">The number of failed, unknown or corrupt operations so far.</param>
 /// <param name="Shed">The number of operations dropped without being sent so far.</param>
 public sealed record LiveMetrics(
-    string Phase, double GoodputPerSecond, double? ReadP99Us, double? WriteP99Us, double FailuresPerSecond,
-    long Ok, long Failures,
-    long Shed);
+    string Phase, double GoodputPerSecond, double? ReadP99Us, double? WriteP99Us, long Ok, long Failures, long Shed);
 
 /// <summary>Computes <see cref="LiveMetrics"/>. Used only by the collector thread.</summary>
 internal sealed class LiveMeter
@@ -30,9 +27,8 @@ internal sealed class LiveMeter
     private long _failures;
     private long _shed;
     private long _okBefore;
-    private long _failuresBefore;
 
-    public LiveMetrics Metrics { get; private set; } = new(PhaseBook.Unnamed, 0, null, null, 0, 0, 0, 0);
+    public LiveMetrics Metrics { get; private set; } = new(PhaseBook.Unnamed, 0, null, null, 0, 0, 0);
 
     public void Add(OperationType type, Outcome outcome, long latencyNanos)
     {
@@ -68,11 +64,9 @@ internal sealed class LiveMeter
         var seconds = elapsed / (double)SecondNanos;
         Metrics = new LiveMetrics(
             phase, (_ok - _okBefore) / seconds, Histograms.MicrosAt(_reads, 99),
-            Histograms.MicrosAt(_writes, 99),
-            (_failures - _failuresBefore) / seconds, _ok, _failures, _shed);
+            Histograms.MicrosAt(_writes, 99), _ok, _failures, _shed);
         _since = nowNanos;
         _okBefore = _ok;
-        _failuresBefore = _failures;
         _reads.Reset();
         _writes.Reset();
     }

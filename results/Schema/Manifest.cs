@@ -63,15 +63,8 @@ public sealed record Manifest
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyDictionary<string, string>? Setup { get; init; }
 
-    /// <summary>
-    /// Labels for finding the run. Runs made by commit 2abd54a have at most one, stored as the option <c>label</c>.
-    /// Newer runs still store their first label there too.
-    /// </summary>
-    public IReadOnlyList<string> Labels
-    {
-        get => field ?? (Options.GetValueOrDefault("label") is { Length: > 0 } label ? [label] : []);
-        init;
-    }
+    /// <summary>Labels for finding the run.</summary>
+    public IReadOnlyList<string> Labels { get => field ?? []; init; }
 
     /// <summary>Name of the system that was under test, such as <c>raft</c>.</summary>
     public required string Strategy { get; init; }

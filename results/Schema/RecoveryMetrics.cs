@@ -21,6 +21,9 @@ public enum RecoveryState
     /// <summary>Unknown: the run did not see normal service first.</summary>
     NoBaseline,
 
+    /// <summary>Goodput or latency did not come back, and the run did not record which.</summary>
+    NotRecovered,
+
     /// <summary>Goodput came back, but latency did not.</summary>
     LatencyHigh,
 
@@ -68,18 +71,13 @@ public sealed record RecoveryMetrics(
     public Shortfall? Shortfall { get; init; }
 
     [JsonIgnore]
-    public bool HasFailed => State is RecoveryState.LatencyHigh or RecoveryState.GoodputDown;
+    public bool HasFailed =>
+        State is RecoveryState.NotRecovered or RecoveryState.LatencyHigh or RecoveryState.GoodputDown;
 
     [JsonIgnore]
     public bool IsKnown => TookNs is not null || HasFailed;
 
-    /// <summary>Returns the recovery from each spike and each fault of the measurement, in order.</summary>
-    public static IReadOnlyList<RecoveryMetrics> AllOf(Summary run) =>
-        run.Recoveries ?? [.. OfEarlierRelease(run).OrderBy(each => each.StartNs)];
-
-    /// <summary>Returns the worst recovery, or null if the run had neither a spike nor a fault.</summary>
-    public static RecoveryMetrics? WorstOf(Summary run) => Worst(AllOf(run));
-
+    /// <summary>Returns the worst recovery, or null if there is none.</summary>
     public static RecoveryMetrics? Worst(IEnumerable<RecoveryMetrics> recoveries) =>
         recoveries.MaxBy(each => (each.State, each.TookNs));
 
@@ -87,42 +85,6 @@ public sealed record RecoveryMetrics(
     public SpikeMetrics ToSpike() => new(
         StartNs, FromNs, ObservedNs, TookNs, IsKnown,
         IsGoodputBack: TookNs is not null || State == RecoveryState.LatencyHigh);
-
-    private static IEnumerable<RecoveryMetrics> OfEarlierRelease(Summary run)
-    {
-        foreach (var spike in run.Spikes ?? [])
-        {
-            var state = spike switch
-            {
-                { RecoveryNs: not null } => RecoveryState.Recovered,
-                { IsMeasured: false, ObservedNs: < MinObservedNanos } => RecoveryState.TooShort,
-                { IsMeasured: false } => RecoveryState.NoBaseline,
-                { IsGoodputBack: true } => RecoveryState.LatencyHigh,
-                _ => RecoveryState.GoodputDown,
-            };
-            yield return new RecoveryMetrics(
-                null, spike.StartNs, spike.EndNs, spike.ObservedNs, state, spike.RecoveryNs);
-        }
-
-        var start = run.Phases.FirstOrDefault(phase => PhaseNames.IsMeasured(phase.Name))?.StartNs ?? 0;
-        var end = start + run.MeasuredNs;
-        var faults = run.Faults.Where(fault => fault.AppliedNs >= start && fault.AppliedNs < end).ToList();
-        var hasBaseline = faults.Min(fault => fault.AppliedNs) - start > MinBaselineNanos;
-        var observed = end - faults.Max(fault => fault.CaughtUpNs ?? fault.HealedNs ?? fault.AppliedNs) ?? 0;
-        foreach (var fault in faults)
-        {
-            // Those releases did not record which of goodput and latency stayed bad.
-            var state = fault switch
-            {
-                { FullRecoveryNs: not null } => RecoveryState.Recovered,
-                _ when !hasBaseline => RecoveryState.NoBaseline,
-                _ when observed < MinObservedNanos => RecoveryState.TooShort,
-                _ => RecoveryState.LatencyHigh,
-            };
-            var applied = fault.AppliedNs!.Value;
-            yield return new RecoveryMetrics(fault.Id, applied, applied, observed, state, fault.FullRecoveryNs);
-        }
-    }
 }
 
 internal sealed class RecoveryStateConverter()

@@ -8,6 +8,8 @@ namespace Testbed.Results;
 /// </summary>
 public sealed record Summary
 {
+    private readonly IReadOnlyList<RecoveryMetrics>? _recoveries;
+
     public string Schema { get; init; } = "testbed.summary/1";
 
     public required string RunId { get; init; }
@@ -31,7 +33,7 @@ public sealed record Summary
     public required int ExitCode { get; init; }
 
     /// <summary>The causes of the verdict, most severe first. Empty for an unqualified VALID.</summary>
-    public IReadOnlyList<Cause> Causes { get => field ?? EarlierCauses.Of(this); init; }
+    public IReadOnlyList<Cause> Causes { get => field ?? []; init; }
 
     /// <summary>
     /// The check result for each guarantee, planned fault and replica. Empty in runs from earlier releases.
@@ -57,9 +59,11 @@ public sealed record Summary
     [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
     public IReadOnlyList<SpikeMetrics>? Spikes { get; init; }
 
-    /// <summary>Null in runs before 0.9.0. Read it through <see cref="RecoveryMetrics.AllOf"/>.</summary>
-    [JsonIgnore(Condition = JsonIgnoreCondition.WhenWritingNull)]
-    public IReadOnlyList<RecoveryMetrics>? Recoveries { get; init; }
+    /// <summary>The recovery from each spike and each fault of the measurement, in order.</summary>
+    public IReadOnlyList<RecoveryMetrics> Recoveries { get => _recoveries ?? []; init => _recoveries = value; }
+
+    /// <summary>False if the file had no list of recoveries, as opposed to an empty one.</summary>
+    internal bool HasRecoveries => _recoveries is not null;
 
     /// <summary>
     /// The downtime in each phase and in the combined phase "measured". Null in runs from earlier releases.

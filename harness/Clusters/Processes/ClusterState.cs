@@ -254,11 +254,9 @@ internal sealed record ClusterState
     /// </summary>
     public void Save(string path)
     {
-        _ = System;
         var lines = JsonSerializer.SerializeToNode(this, ClusterStateJson.Default.ClusterState)!.AsObject();
-        foreach (var option in KnownSystems.Options)
+        foreach (var option in System.Options)
         {
-            // Write the options of other systems too, because older versions require every property.
             lines[option.Key] = Settings[option] is not { } value ? null
                 : option.Words.Count > 0 ? value : long.Parse(value, CultureInfo.InvariantCulture);
         }

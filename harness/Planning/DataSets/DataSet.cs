@@ -111,11 +111,11 @@ internal sealed record DataSet(
             writers.Add(writer);
         }
 
-        writers.RemoveAll(other => other is { Settled: 0, SettledFrom: null, ActiveUntil: null, InsertsFrom: null });
+        writers.RemoveAll(other => other is { Settled: 0, SettledFrom: null, ActiveSince: null, InsertsFrom: null });
         if (writers.Count > MaxWriters)
         {
             var idle = writers.FindIndex(
-                FirstWritersKept, other => other != writer && other is { ActiveUntil: null, InsertsFrom: null });
+                FirstWritersKept, other => other != writer && other is { ActiveSince: null, InsertsFrom: null });
             writers = WriterOrder.Without(writers, writers[Math.Max(idle, FirstWritersKept)]);
         }
 
@@ -126,12 +126,13 @@ internal sealed record DataSet(
 /// <summary>A run, or an uninterrupted part of a load.</summary>
 /// <param name="Id">The writer ID in its values.</param>
 /// <param name="Settled">The sequence number up to which none of its writes can still take effect.</param>
-/// <param name="ActiveUntil">The planned end of a run, or null if it has ended. The time is from another machine's
-/// clock, so nothing may depend on it. It is stored because release 0.6.0 reads it.</param>
+/// <param name="ActiveSince">The start of a run, or null if it has ended. The time is from another machine's clock, so
+/// only its presence counts.</param>
 /// <param name="InsertsFrom">The number of its first inserted record, or null if none can be left in the store.</param>
 /// <param name="SettledFrom">The sequence number after its last unknown write, if it ended with any.</param>
 internal sealed record DataSetWriter(
-    uint Id, long Settled = 0, DateTime? ActiveUntil = null, long? InsertsFrom = null, long? SettledFrom = null)
+    uint Id, long Settled = 0, [property: JsonPropertyName("active_until")] DateTime? ActiveSince = null,
+    long? InsertsFrom = null, long? SettledFrom = null)
 {
     /// <summary>
     /// The latest writers that had ended when this run began, each with its <see cref="Settled"/> at that time.
@@ -139,7 +140,7 @@ internal sealed record DataSetWriter(
     public IReadOnlyDictionary<uint, long>? After { get; init; }
 
     [JsonIgnore]
-    public bool HasEnded => ActiveUntil is null;
+    public bool HasEnded => ActiveSince is null;
 }
 
 /// <summary>The progress of a load. After an interruption, the latencies are those of the last command.</summary>

@@ -1,7 +1,6 @@
 using Testbed.Checker;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
-using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Operations;
 using Testbed.Reports;
@@ -26,14 +25,12 @@ internal sealed class DataSetRun(
     private bool WasRemoved => _latest is not null && (_latest.IsBeingRemoved || _latest.Prefix != set.Prefix);
 
     public static async Task<DataSetRun> BeginAsync(
-        Func<CancellationToken, Task<DataSetStore>> connect, DataSet set, WorkloadSpec workload, LoadSettings load,
-        bool writesFresh, TimeProvider time, CancellationToken cancel)
+        Func<CancellationToken, Task<DataSetStore>> connect, DataSet set, WorkloadSpec workload, bool writesFresh,
+        TimeProvider time, CancellationToken cancel)
     {
-        // Leave time for preconditioning, which is limited by the duration, and for the final read.
-        var seconds = (2 * (load.WarmupNanos / 1e9)) + (3 * (load.DurationNanos / 1e9)) + 120;
         var writer = set.NewWriter() with
         {
-            ActiveUntil = time.GetUtcNow().UtcDateTime.AddSeconds(seconds),
+            ActiveSince = time.GetUtcNow().UtcDateTime,
             After = WriterOrder.Latest(set.Writers),
             InsertsFrom = writesFresh || workload.Weights[(int)OperationType.Insert] > 0 ? workload.RecordCount : null,
         };
@@ -91,7 +88,7 @@ internal sealed class DataSetRun(
         var writes = OwnWrites.Of(history ?? [], records);
         var isWhole = found.History is { Truncated: false }
             && found.Causes.All(cause => cause.Kind != CauseKind.GeneratorFailed);
-        var ended = writer with { ActiveUntil = null };
+        var ended = writer with { ActiveSince = null };
         if (isWhole)
         {
             ended = ended with { Settled = writes.Settled, SettledFrom = writes.SettledFrom };

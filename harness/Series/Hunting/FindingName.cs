@@ -29,14 +29,17 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
     /// <param name="known">The known findings. If the failure has several names, a known one is preferred.</param>
     public static FindingName Of(Cause suspect, Summary run, params IReadOnlyList<FindingName> known)
     {
-        var names = NamesOf(SymptomsOf(suspect, run), run);
+        var names = NamesOf(SymptomsOf(suspect, run)[0], run);
         return names.Find(name => known.Any(each => each.Covers(name))) ?? names[0];
     }
 
     /// <summary>Returns the finding names under which a lost write in this run could be reported.</summary>
-    public static List<FindingName> OfLostWrite(Summary run) => NamesOf([SymptomOf(Promise.NoLostWrites)], run);
+    public static List<FindingName> OfLostWrite(Summary run) => NamesOf(SymptomOf(Promise.NoLostWrites), run);
 
-    /// <summary>Returns the symptom part of a failure's name, followed by its legacy alias if it has one.</summary>
+    /// <summary>
+    /// Returns the symptom part of a failure's name. For an uncaught exception, the symptom without its message
+    /// follows, because the message may differ in each repeat.
+    /// </summary>
     public static IReadOnlyList<string> SymptomsOf(Cause suspect, Summary run)
     {
         var symptom = Symptoms.GetValueOrDefault(suspect.Kind) ?? SymptomOf(suspect.Promise ?? Promise.Linearizable);
@@ -46,8 +49,6 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
             return [symptom];
         }
 
-        // Up to version 0.4, a crash without a recognized panic line, such as a Python traceback, was named without the
-        // words from its message. Keep that name as an alias.
         var specific = $"{symptom}:{words}";
         return CrashWords.AlarmPhrase(lines) is null ? [specific, symptom] : [specific];
     }
@@ -77,11 +78,11 @@ internal sealed record FindingName(string Symptom, FaultKind? Harm)
     private static IEnumerable<FaultKind> Harms =>
         FaultKinds.All.Where(kind => kind.Harm != DataHarm.None || !DenseSchedules.KeepsData(kind));
 
-    private static List<FindingName> NamesOf(IEnumerable<string> symptoms, Summary run)
+    private static List<FindingName> NamesOf(string symptom, Summary run)
     {
         var applied = run.Faults.Where(fault => fault.AppliedNs is not null).Select(fault => fault.Kind).ToHashSet();
-        var harms = Harms.Where(kind => applied.Contains(kind.Name)).DefaultIfEmpty().ToList();
-        return [.. from symptom in symptoms from harm in harms select new FindingName(symptom, harm)];
+        var harms = Harms.Where(kind => applied.Contains(kind.Name)).DefaultIfEmpty();
+        return [.. harms.Select(harm => new FindingName(symptom, harm))];
     }
 
     private static string SymptomOf(Promise broken) => broken switch

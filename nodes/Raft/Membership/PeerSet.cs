@@ -18,9 +18,6 @@ internal readonly record struct PeerSet(ulong Bits)
 
     public bool IsEmpty => Bits == 0;
 
-    /// <summary>The lowest slot that is in the set; <see cref="Slots"/> when it is empty.</summary>
-    public int First => BitOperations.TrailingZeroCount(Bits);
-
     public static PeerSet operator |(PeerSet left, PeerSet right) => new(left.Bits | right.Bits);
 
     public static PeerSet operator &(PeerSet left, PeerSet right) => new(left.Bits & right.Bits);

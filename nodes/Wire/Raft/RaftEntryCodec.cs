@@ -88,12 +88,8 @@ public static class RaftEntryCodec
             ? 0 : command.ExpectsValue ? 5 + command.Expected.Length : 1)
         + command.Value.Length;
 
-    /// <summary>Returns the encoded size of an entry that has no client session.</summary>
-    public static int Bytes(RaftEntryKind kind, int keyBytes, int valueBytes) =>
-        HeadBytes + (HasKey(kind) ? 2 + keyBytes : 0) + valueBytes;
-
     /// <summary>
-    /// Writes an entry. The destination must have exactly the size returned by <see cref="Bytes(in RaftCommand)"/>.
+    /// Writes an entry. The destination must have exactly the size returned by <see cref="Bytes"/>.
     /// </summary>
     public static void Write(Span<byte> destination, ulong index, ulong term, in RaftCommand command)
     {
@@ -123,11 +119,6 @@ public static class RaftEntryCodec
 
         writer.Raw(command.Value);
     }
-
-    /// <summary>Writes an entry that has no client session.</summary>
-    public static void Write(Span<byte> destination, ulong index, ulong term, RaftEntryKind kind,
-        ReadOnlySpan<byte> key, ReadOnlySpan<byte> value) =>
-        Write(destination, index, term, new RaftCommand { Kind = kind, Key = key, Value = value });
 
     /// <summary>Parses the first entry in the buffer. Returns false if it is malformed or exceeds a limit.</summary>
     public static bool TryRead(ReadOnlySpan<byte> source, out RaftEntryView entry)

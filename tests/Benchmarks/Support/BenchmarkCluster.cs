@@ -66,14 +66,14 @@ internal sealed class BenchmarkCluster : IAsyncDisposable
             Seed = 1,
             Faults = linkProxy ? [FaultKinds.Partition] : fault is null ? [] : [fault],
             NodeAccess = access,
-            Platform = Harness.Cli.Platforms.Of(Faults.ClusterKinds.Parse(kind)),
+            Platform = Harness.Cli.Platforms.Of(Enum.Parse<ClusterKind>(kind, ignoreCase: true)),
             NodeProgram = KnownSystems.Find(strategy) is { BuiltIn: not null } ? NamedProgram : null,
             Owner = "benchmark",
         };
         ICluster cluster;
         try
         {
-            cluster = await ClusterFactory.StartAsync(ClusterKinds.Parse(kind), options, cancel);
+            cluster = await ClusterFactory.StartAsync(Enum.Parse<ClusterKind>(kind, ignoreCase: true), options, cancel);
         }
         catch
         {

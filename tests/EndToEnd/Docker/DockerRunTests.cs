@@ -136,7 +136,7 @@ public sealed class DockerRunTests
             Assert.Equal(await HeaderAsync(processes.Run, file), await HeaderAsync(containers.Run, file));
         }
 
-        Assert.Equal(Files(processes.Run.ReportDirectory), Files(containers.Run.ReportDirectory));
+        Assert.Equal(Files(processes.Run.In("report")), Files(containers.Run.In("report")));
     }
 
     [Theory]

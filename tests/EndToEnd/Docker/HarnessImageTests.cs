@@ -32,7 +32,7 @@ public sealed class HarnessImageTests
         Assert.Contains(said, line => line.Contains("VALID", StringComparison.Ordinal));
         var run = Assert.Single(RunDirectory.List(Path.Combine(results.Root, "results", "runs")));
         Assert.Equal(VerdictKind.Valid, run.ReadSummary()!.Verdict);
-        Assert.True(File.Exists(Path.Combine(run.ReportDirectory, "timeline.png")));
+        Assert.True(File.Exists(Path.Combine(run.In("report"), "timeline.png")));
         Assert.Equal(await OwnerAsync(results.Root), await OwnerAsync(run.SummaryPath));
     }
 

@@ -45,8 +45,8 @@ public sealed class RunTests
             run.ManifestPath, run.SummaryPath, run.SummaryTextPath, run.WindowsPath, run.LatencyPath,
             run.HistogramsPath,
             run.HistoryPath, run.FaultsPath, run.NodesPath, run.VerdictPath,
-            Path.Combine(run.ReportDirectory, "index.html"),
-            Path.Combine(run.ReportDirectory, "timeline.png"), Path.Combine(run.LogDirectory, "n0.log"),
+            Path.Combine(run.In("report"), "index.html"),
+            Path.Combine(run.In("report"), "timeline.png"), Path.Combine(run.LogDirectory, "n0.log"),
         })
         {
             Assert.True(File.Exists(file), $"{file} is missing");

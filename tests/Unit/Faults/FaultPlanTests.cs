@@ -143,7 +143,8 @@ public sealed class FaultPlanTests
     [InlineData("oom:2@1s", "process")]
     [InlineData("kill:2@1s", "attach")]
     public void A_fault_the_cluster_cannot_suffer_is_refused(string text, string cluster) =>
-    Wording.Hold(Refusal(new FaultRequest { Faults = [text] }, EccOn(ClusterKinds.Parse(cluster))));
+    Wording.Hold(Refusal(
+        new FaultRequest { Faults = [text] }, EccOn(Enum.Parse<ClusterKind>(cluster, ignoreCase: true))));
 
     [Theory]
     [InlineData("kill:leader@10s for 5s")]

@@ -88,8 +88,9 @@ internal sealed class TestNode : ICoreOutput
         foreach (var term in terms)
         {
             var key = System.Text.Encoding.ASCII.GetBytes($"{first}.{term}");
-            var entry = new byte[RaftEntryCodec.Bytes(RaftEntryKind.Put, key.Length, 1)];
-            RaftEntryCodec.Write(entry, first++, term, RaftEntryKind.Put, key, "v"u8);
+            var command = new RaftCommand { Kind = RaftEntryKind.Put, Key = key, Value = "v"u8 };
+            var entry = new byte[RaftEntryCodec.Bytes(command)];
+            RaftEntryCodec.Write(entry, first++, term, command);
             all.AddRange(entry);
         }
 

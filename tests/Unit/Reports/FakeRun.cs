@@ -32,7 +32,7 @@ internal sealed class FakeRun
     public RunData Build()
     {
         List<WindowRow> windows = Windows();
-        return new RunData
+        return RunUpgrade.Of(new RunData
         {
             DirectoryPath = "results/runs/20260301T101500Z-" + Strategy + "-b-kill2-7f3a",
             Manifest = Manifest(),
@@ -41,7 +41,7 @@ internal sealed class FakeRun
             Latencies = Latencies(),
             Faults = Faults(),
             Nodes = Nodes(),
-        };
+        });
     }
 
     /// <summary>A run in which nothing happened at all.</summary>

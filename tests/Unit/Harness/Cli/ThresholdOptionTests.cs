@@ -135,7 +135,7 @@ public sealed class ThresholdOptionTests
         var report = XDocument.Load(Path.Combine(other.DirectoryPath, "reports", "junit.xml"));
         Assert.Equal(["history is linearizable", "read.p99 < 20ms"],
             report.Descendants("testcase").Select(item => (string?)item.Attribute("name")));
-        Assert.False(Directory.Exists(run.ReportDirectory));
+        Assert.False(Directory.Exists(run.In("report")));
         Assert.Equal(64, await other.Run("report", run.FullPath, "--junit", "reports"));
     }
 

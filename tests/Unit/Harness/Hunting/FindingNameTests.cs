@@ -49,12 +49,13 @@ public sealed class FindingNameTests
         Assert.Equal(words, CrashWords.Of(LogTail.LastLinesOf(log)));
 
     [Theory]
-    [InlineData("TypeError: no root", "crash", true)]
+    [InlineData("TypeError: no root", "crash:typeerror-no-root", true)]
+    [InlineData("TypeError: no root", "crash", false)]
     [InlineData("TypeError: no root", "crash:typeerror-no-leaf", false)]
     [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash:no-root", true)]
     [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash:panicked-at", false)]
     [InlineData("thread 'main' panicked at a.rs:4:9:\nno root", "crash", false)]
-    public void A_known_crash_is_matched_by_its_words_or_its_released_bare_name(string log, string name, bool covers)
+    public void A_known_crash_is_matched_only_by_its_words(string log, string name, bool covers)
     {
         var stop = new Reaction(ReactionKind.Crashed, ["n1"], "kill") { IsUnfair = true, LastLines = log.Split('\n') };
         var run = Sample.Summary("r", complete: true) with { Reactions = [stop] };

@@ -53,7 +53,7 @@ public sealed class QueueOracleTests
         {
             var scenario = QueueScenario.Shapes.Generate(random, null, out _);
             using var run = new QueueRun(scenario);
-            all.AddRange(RecoveryMetrics.AllOf(run.Summary));
+            all.AddRange(run.Summary.Recoveries);
         }
 
         var vague = all.Count(each => each.TookNs is null ? each.UndisturbedNs is not null : WidthOf(each) > Second);
@@ -91,7 +91,7 @@ public sealed class QueueOracleTests
     internal static IEnumerable<string> SlowdownErrors(QueueScenario scenario, QueueRun run)
     {
         var kind = scenario.Slowdown!.Value.Kind;
-        var found = RecoveryMetrics.WorstOf(run.Summary);
+        var found = RecoveryMetrics.Worst(run.Summary.Recoveries);
         var addedUs = 19 * (scenario.Turn.TotalMicroseconds + (1000 * scenario.RoundTrip));
         var isRight = found is { State: RecoveryState.LatencyHigh, UndisturbedNs: null, Shortfall: { } shortfall }
             && (kind.Length == 0 || shortfall.Kind == kind)
@@ -147,7 +147,7 @@ public sealed class QueueOracleTests
 
     internal static IEnumerable<string> RecoveryErrors(QueueScenario scenario, QueueRun run)
     {
-        var all = RecoveryMetrics.AllOf(run.Summary);
+        var all = run.Summary.Recoveries;
         foreach (var recovery in all.Where(each => each.State == RecoveryState.Recovered))
         {
             var at = recovery.FromNs + recovery.TookNs!.Value;
@@ -189,7 +189,7 @@ public sealed class QueueOracleTests
             yield return $"behind: {behind}";
         }
 
-        var slow = RecoveryMetrics.AllOf(run.Summary)
+        var slow = run.Summary.Recoveries
             .Where(each => (each.UndisturbedNs ?? each.TookNs ?? (each.HasFailed ? long.MaxValue : 0)) > Second);
         foreach (var recovery in slow)
         {
@@ -205,7 +205,7 @@ public sealed class QueueOracleTests
     /// <summary>Only a real backlog, or a pause of the machine, excuses bounds that are far apart.</summary>
     private static IEnumerable<string> BoundErrors(QueueScenario scenario, QueueRun run)
     {
-        foreach (var recovery in RecoveryMetrics.AllOf(run.Summary).Where(each => each.TookNs is not null))
+        foreach (var recovery in run.Summary.Recoveries.Where(each => each.TookNs is not null))
         {
             var width = WidthOf(recovery);
             var until = recovery.FromNs + recovery.TookNs!.Value;

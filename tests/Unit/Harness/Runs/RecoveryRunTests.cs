@@ -16,7 +16,7 @@ public sealed class RecoveryRunTests
         using var run = new QueueRun(Load((50, 2), (150, 2), (500, 2), (150, 16), (50, 6)), "--limit=recovery < 5s");
 
         Assert.Equal(VerdictTable.MissedExitCode, run.Summary.ExitCode);
-        Assert.InRange(RecoveryMetrics.WorstOf(run.Summary)!.TookNs!.Value, 9 * Second, 15 * Second);
+        Assert.InRange(RecoveryMetrics.Worst(run.Summary.Recoveries)!.TookNs!.Value, 9 * Second, 15 * Second);
     }
 
     [Fact]
@@ -27,7 +27,7 @@ public sealed class RecoveryRunTests
         using var run = new QueueRun(load, "--limit=recovery < 3s");
 
         Assert.Equal(VerdictTable.MissedExitCode, run.Summary.ExitCode);
-        Assert.Equal(run.Measured.From + (5 * Second), RecoveryMetrics.WorstOf(run.Summary)!.FromNs);
+        Assert.Equal(run.Measured.From + (5 * Second), RecoveryMetrics.Worst(run.Summary.Recoveries)!.FromNs);
     }
 
     [Fact]
@@ -109,7 +109,7 @@ public sealed class RecoveryRunTests
 
         using var run = new QueueRun(load);
 
-        Assert.InRange(RecoveryMetrics.WorstOf(run.Summary)!.TookNs ?? 0, 3 * Second, 12 * Second);
+        Assert.InRange(RecoveryMetrics.Worst(run.Summary.Recoveries)!.TookNs ?? 0, 3 * Second, 12 * Second);
     }
 
     [Fact]

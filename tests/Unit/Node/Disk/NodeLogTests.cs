@@ -67,7 +67,7 @@ public sealed class NodeLogTests
         await writer.AppendAsync();
         writer.Log.Append(1, [], new byte[10]);
         writer.Log.Stop();
-        disk.Crash();
+        disk.Crash(keep: () => false);
         Assert.Equal(2UL, LogExtent.Read(disk)?.Last);
     }
 

@@ -57,7 +57,7 @@ public sealed class QuorumTests
         }
 
         Assert.Equal([0, 31, 63], seen);
-        Assert.Equal((3, 0, 64), (set.Count, set.First, default(PeerSet).First));
+        Assert.Equal(3, set.Count);
         Assert.True(set.Contains(63) && !set.Contains(62) && set.Contains(PeerSet.Of(31)));
         Assert.False(set.Contains(PeerSet.Of(31) | PeerSet.Of(30)));
     }

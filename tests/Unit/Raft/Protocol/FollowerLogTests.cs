@@ -155,8 +155,9 @@ public sealed class FollowerLogTests
             new ConfigurationChange(Transition.Automatic, new[] { removal }), null);
         var content = new byte[entry.Bytes];
         entry.Write(content);
-        var bytes = new byte[RaftEntryCodec.Bytes(RaftEntryKind.Configuration, 0, content.Length)];
-        RaftEntryCodec.Write(bytes, 3, 1, RaftEntryKind.Configuration, default, content);
+        var command = new RaftCommand { Kind = RaftEntryKind.Configuration, Value = content };
+        var bytes = new byte[RaftEntryCodec.Bytes(command)];
+        RaftEntryCodec.Write(bytes, 3, 1, command);
         var node = new TestNode(1, 3, options: new RaftOptions
         {
             Self = new NodeId(1), Nodes = 3, Seed = 1, ApplyBytes = 1,

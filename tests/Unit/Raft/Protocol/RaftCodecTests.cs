@@ -30,8 +30,9 @@ public sealed class RaftCodecTests
     [Fact]
     public void Entries_survive_the_wire_and_a_flipped_structure_is_refused()
     {
-        var entry = new byte[RaftEntryCodec.Bytes(RaftEntryKind.Put, 3, 5)];
-        RaftEntryCodec.Write(entry, 7, 3, RaftEntryKind.Put, "key"u8, "value"u8);
+        var command = new RaftCommand { Kind = RaftEntryKind.Put, Key = "key"u8, Value = "value"u8 };
+        var entry = new byte[RaftEntryCodec.Bytes(command)];
+        RaftEntryCodec.Write(entry, 7, 3, command);
         Assert.True(RaftEntryCodec.TryRead(entry, out var read));
         Assert.Equal((7UL, 3UL, RaftEntryKind.Put), (read.Index, read.Term, read.Kind));
         Assert.True(read.Key.SequenceEqual("key"u8) && read.Value.SequenceEqual("value"u8));
@@ -53,8 +54,9 @@ public sealed class RaftCodecTests
         {
             var body = new byte[bytes];
             body.AsSpan().Fill(0xA5);
-            var entry = new byte[RaftEntryCodec.Bytes(RaftEntryKind.Configuration, 0, bytes)];
-            RaftEntryCodec.Write(entry, 7, 3, RaftEntryKind.Configuration, default, body);
+            var command = new RaftCommand { Kind = RaftEntryKind.Configuration, Value = body };
+            var entry = new byte[RaftEntryCodec.Bytes(command)];
+            RaftEntryCodec.Write(entry, 7, 3, command);
             Assert.Equal(fits, RaftEntryCodec.TryRead(entry, out var read));
             Assert.True(!fits || read.Kind == RaftEntryKind.Configuration);
             Assert.True(read.Key.IsEmpty && (!fits || read.Value.SequenceEqual(body)));

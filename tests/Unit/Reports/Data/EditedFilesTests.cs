@@ -119,9 +119,9 @@ public sealed class EditedFilesTests : IDisposable
     [Fact]
     public void A_report_that_cannot_be_written_is_one_line_with_the_directory()
     {
-        File.WriteAllText(_directory.ReportDirectory, "a file where the directory should be");
+        File.WriteAllText(_directory.In("report"), "a file where the directory should be");
         string message = Assert.Throws<ResultsException>(() => RunReport.Write(_directory.FullPath)).Message;
-        Assert.StartsWith($"Cannot write {_directory.ReportDirectory}: ", message, StringComparison.Ordinal);
+        Assert.StartsWith($"Cannot write {_directory.In("report")}: ", message, StringComparison.Ordinal);
         Assert.DoesNotContain('\n', message);
     }
 

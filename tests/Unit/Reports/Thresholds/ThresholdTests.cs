@@ -103,7 +103,7 @@ public sealed class ThresholdTests
     [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the steady-phase value of 21/s)", 19.0)]
     [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null)]
     [InlineData("downtime < 300ms", false, "0.35 s", 350e6)]
-    [InlineData("read.downtime <= 0ms", true, "0 s", 0.0)]
+    [InlineData("reads.downtime <= 0ms", true, "0 s", 0.0)]
     [InlineData("failed < 0.5%", false, "0.8333 %", 10 / 1200.0)]
     [InlineData("unknown <= 0%", true, "0 %", 0.0)]
     [InlineData("max_rss_bytes < 300", false, "300 B", 300.0)]

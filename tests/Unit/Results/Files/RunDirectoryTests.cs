@@ -120,7 +120,7 @@ public sealed class RunDirectoryTests
 
         Assert.Equivalent(Sample.Manifest(run.RunId), run.ReadManifest(), strict: true);
         Assert.Equivalent(Sample.Summary(run.RunId, complete: true), run.ReadSummary(), strict: true);
-        Assert.True(run.IsComplete());
+        Assert.True(run.ReadSummary()!.Complete);
         Assert.Equal("one\ntwo\n", File.ReadAllText(run.SummaryTextPath));
         Assert.Null(run.ReadVerdict());
         var verdict = HistoryCheck.Run([]).ToFile();
@@ -193,11 +193,11 @@ public sealed class RunDirectoryTests
         }
 
         var opened = RunDirectory.Open(run.FullPath);
-        Assert.False(opened.IsComplete());
+        Assert.False(opened.ReadSummary() is { Complete: true });
         Assert.Single(opened.ReadNodes());
         Assert.Empty(opened.ReadWindows());
         opened.Write(Sample.Summary(run.RunId, complete: false));
-        Assert.False(opened.IsComplete());
+        Assert.False(opened.ReadSummary() is { Complete: true });
     }
 
     [Fact]

@@ -159,7 +159,7 @@ public sealed class DataSetSimulationTests
         {
             var writer = new DataSetWriter((uint)(2000 + _now++))
             {
-                ActiveUntil = DateTime.UnixEpoch, After = WriterOrder.Latest(_set.Writers),
+                ActiveSince = DateTime.UnixEpoch, After = WriterOrder.Latest(_set.Writers),
             };
             _set = _set.With(writer);
             _active.Add(new Run(writer, _set.SharedBy(writer, Keys)));
@@ -176,7 +176,7 @@ public sealed class DataSetSimulationTests
             }
 
             var own = OwnWrites.Of(run.History, Keys);
-            var ended = run.Writer with { ActiveUntil = null, Settled = own.Settled, SettledFrom = own.SettledFrom };
+            var ended = run.Writer with { ActiveSince = null, Settled = own.Settled, SettledFrom = own.SettledFrom };
             _set = _set.With(ended);
             var check = HistoryCheck.Run(run.History, dataSet: run.Shared);
             run.Judged = new PromiseCheck(check, Linearizable, null, null, new() { ArePromisesRequested = true });

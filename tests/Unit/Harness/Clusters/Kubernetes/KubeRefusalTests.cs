@@ -2,6 +2,7 @@ using System.Net;
 using System.Net.Sockets;
 using System.Security.Authentication;
 using k8s;
+using k8s.Autorest;
 using k8s.Exceptions;
 using k8s.Models;
 using Testbed.Harness.Kubernetes;
@@ -54,7 +55,8 @@ public sealed class KubeRefusalTests
     public void A_refusal_is_one_line_with_the_servers_reason_and_what_to_do(
         HttpStatusCode status, string body, string reason)
     {
-        var text = KubeRefusal.Of(status, body);
+        using var response = new HttpResponseMessage(status);
+        var text = KubeRefusal.Of(new HttpOperationException { Response = new(response, body) }).Message;
 
         Assert.StartsWith("the API server rejected the request: ", text, StringComparison.Ordinal);
         Assert.Contains(reason, text, StringComparison.Ordinal);
