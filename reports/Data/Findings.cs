@@ -10,9 +10,12 @@ internal sealed class Findings
 
     private const double AroundDisturbanceSeconds = DisturbanceRule.MarginNanos / 1e9;
 
+    private readonly Estimates estimates;
+
     public Findings(RunData run)
     {
         Run = run;
+        estimates = RunUpgrade.EstimatesOf(run);
         Standing = Standing.Of(run.Summary);
         Clock = ReportClock.Of(run.Summary);
         Faults = Downtime.Spans(run, Clock);
@@ -108,7 +111,7 @@ internal sealed class Findings
     public IReadOnlyList<FaultSpan> DeepestFaults { get; }
 
     /// <summary>Client metrics for the interval with the most nodes down.</summary>
-    public WhileDownMetrics? WhileDown => Run.Summary.WhileDown ?? Run.Estimates.WhileDown;
+    public WhileDownMetrics? WhileDown => Run.Summary.WhileDown ?? estimates.WhileDown;
 
     /// <summary>Per-operation metrics for the whole measurement, in display order.</summary>
     public IReadOnlyList<OperationSummary> Total { get; }
@@ -209,7 +212,7 @@ internal sealed class Findings
         return FaultOutages.Where(outage => outage.LengthOf(isRead) > 0)
             .Select(outage => (long?)outage.LengthOf(isRead))
             .Append(LongestAtFaults(fault => isRead ? fault.ReadStallNs : fault.WriteStallNs))
-            .Append(isRead ? Run.Estimates.ReadStallNs : Run.Estimates.WriteStallNs)
+            .Append(isRead ? estimates.ReadStallNs : estimates.WriteStallNs)
             .Max();
     }
 

@@ -40,6 +40,7 @@ public sealed record RunData
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
+    /// <summary>The rows of <c>roles.csv</c>, if the run has it. Read them through <see cref="Roles"/>.</summary>
     public IReadOnlyList<RoleRow> RoleRows { get; init; } = [];
 
     public IReadOnlyList<CpuRow> Cpu { get; init; } = [];
@@ -50,9 +51,6 @@ public sealed record RunData
     public IReadOnlyList<BudgetRow> Budget { get; init; } = [];
 
     public IReadOnlyList<AnomalyRow> Anomalies { get; init; } = [];
-
-    /// <summary>Stand-ins for figures that the summary lacks.</summary>
-    public Estimates Estimates { get; init; } = new();
 
     /// <summary>
     /// Loads a run directory or a link to one, even if the run ended before writing its summary. Throws
@@ -90,7 +88,7 @@ public sealed record RunData
             isDeferred ? new DeferredRows<T>(read) : read();
     }
 
-    public RoleTimeline Roles() => new(RoleRows.Select(row => row.ToSpan()));
+    public RoleTimeline Roles() => RunUpgrade.RolesOf(this);
 
     /// <summary>Makes a path relative if it is under the current directory, as a user would type it.</summary>
     private static string ShortestPath(string path)

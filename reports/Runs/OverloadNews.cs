@@ -123,11 +123,11 @@ internal static class OverloadNews
     private static News? Fault(RecoveryMetrics recovery, Findings findings, int count)
     {
         Summary summary = findings.Run.Summary;
-        FaultMetrics fault = summary.Faults.First(each => each.Id == recovery.FaultId);
+        FaultMetrics? fault = summary.Faults.FirstOrDefault(each => each.Id == recovery.FaultId);
         bool hasStages = summary.Stages is not null;
 
         // A closed loop has no backlog, and its goodput varies by itself.
-        if (!findings.Run.Manifest.Load.IsPaced || (fault.HealedNs is null && !hasStages))
+        if (!findings.Run.Manifest.Load.IsPaced || fault is null || (fault.HealedNs is null && !hasStages))
         {
             return null;
         }

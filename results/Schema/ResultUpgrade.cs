@@ -127,16 +127,11 @@ public static class ResultUpgrade
 
         double? Bound(int perMille)
         {
-            (int PerMille, double? Micros)[] recorded =
-            [
-                (500, metrics.LatencyP50Us), (900, metrics.LatencyP90Us), (990, metrics.LatencyP99Us),
-                (999, metrics.LatencyP999Us), (1000, metrics.LatencyMaxUs),
-            ];
             var rank = LatencyPoint.Rank(metrics.Offered, perMille);
             var isAllAnswered = metrics.Answered == metrics.Offered;
-            var bounds = recorded.Where(each =>
+            var bounds = LatencyPoint.All.Where(each =>
                 (isAllAnswered && each.PerMille == perMille) || rank * 1000 <= metrics.Answered * each.PerMille);
-            return bounds.Min(each => each.Micros);
+            return bounds.Min(each => each.Good(metrics));
         }
     }
 }

@@ -29,6 +29,16 @@ internal sealed class FakeRun
     public VerdictKind Verdict { get; init; } = VerdictKind.Valid;
     public string Durability { get; init; } = "os";
 
+    /// <summary>The summary of the default run, as release 0.1.0 would have stored it.</summary>
+    public static Summary Stored
+    {
+        get
+        {
+            FakeRun run = new();
+            return run.Summary(run.Windows());
+        }
+    }
+
     public RunData Build()
     {
         List<WindowRow> windows = Windows();

@@ -26,6 +26,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
             Manifest = run.Manifest with { Labels = ["<img> @me"], CodecKernel = "avx2" },
             Summary = run.Summary with
             {
+                Causes = [new(CauseKind.ThresholdMissed, "1,999/s") { Threshold = "goodput > 5000" }],
                 Limits =
                 [
                     new ThresholdFinding("read.p99 < 20ms", true, "1.43 ms", 1430, "us"),
@@ -81,7 +82,8 @@ public sealed partial class ReportSnapshotTests : IDisposable
             Anomalies = check.Anomalies,
             Summary = run.Summary with
             {
-                VerdictReason = promises.WhyBroken("Raft"), Promises = promises.Findings, Staleness = check.Staleness,
+                VerdictReason = promises.WhyBroken("Raft"), CheckReason = promises.WhyBroken("Raft"),
+                Promises = promises.Findings, Staleness = check.Staleness,
                 Check = check.ToMetrics() with { CheckSeconds = 0, Counterexample = promises.Example },
             },
         });

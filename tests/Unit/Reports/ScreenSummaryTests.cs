@@ -62,14 +62,14 @@ public sealed class ScreenSummaryTests
     public void Every_verdict_fits_35_lines_with_its_reason_its_warnings_and_its_evidence(VerdictKind verdict, int width)
     {
         var run = new FakeRun { Verdict = verdict, Gap = true }.Build();
-        run = run with
+        run = RunUpgrade.Of(run with
         {
             Summary = run.Summary with
             {
-                Complete = false, VerdictReason = "its_reason", CheckReason = verdict.Counts() ? "its_reason" : null,
+                Complete = false, VerdictReason = "its_reason", CheckReason = null, Causes = [],
                 Notes = [.. Enumerable.Repeat("a note", 20)],
             },
-        };
+        });
 
         var text = SummaryForms.ForScreen(run, width);
 

@@ -43,7 +43,8 @@ internal static class Sample
         Operations =
         [
             new OperationSummary(
-                "measured", "read", 10, 1, 0, 0, 0, 0, 0.367, 412.5, 500, 1800, 2500, 2600, 400, 1700, 2, 1900),
+                "measured", "read", 10, 1, 0, 0, 0, 0, 0.367, 412.5, 500, 1800, 2500, 2600, 400, 1700, 2, 1900,
+                412.5, 500, 2500, 1800),
         ],
         Downtime = [new DowntimeMetrics("measured", 0, 350_000_000, 350_000_000)],
         ScheduleLagP99Ns = 81_000,
@@ -109,12 +110,13 @@ internal static class Sample
               "service_p99_us": 1700,
               "degraded": 2,
               "offered_p99_us": 1900,
-              "offered_p50_us": null,
-              "offered_p90_us": null,
-              "offered_p999_us": null,
-              "offered_p95_us": null
+              "offered_p50_us": 412.5,
+              "offered_p90_us": 500,
+              "offered_p999_us": 2500,
+              "offered_p95_us": 1800
             }
           ],
+          "recoveries": [],
           "downtime": [
             {
               "phase": "measured",

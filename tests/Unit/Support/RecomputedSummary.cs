@@ -308,6 +308,8 @@ internal sealed partial class RecomputedSummary
         bool HasFailure(long w) => windows[w].Any(o => !o.IsOk);
         bool IsSlow(long w) =>
             isKnown && windows[w].Any(o => o.End - o.Start > Math.Max(10_000 * usual, 50e6));
+        bool IsDeaf(long w, bool isRead) =>
+            windows[w].Any(o => o.IsRead == isRead) && !windows[w].Any(o => o.IsRead == isRead && o.IsOk);
 
         double Median(IEnumerable<long> some) => some.Select(w => windows[w].Where(o => o.IsOk)
                 .GroupBy(o => o.IsRead).Max(kind => Micros(kind.Select(o => o.Latency), 0.99m)))

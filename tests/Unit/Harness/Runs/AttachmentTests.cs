@@ -27,6 +27,21 @@ public sealed class AttachmentTests
         Assert.Equal(["a0:1", "a1:1", "a2:1"], resolved.AttachTo);
     }
 
+    [Theory]
+    [InlineData("store_total_bytes", true)]
+    [InlineData("store_total_bytes store_used_bytes", false)]
+    [InlineData("log_bytes", false)] // It is still reading its log.
+    public async Task A_node_older_than_the_oldest_supported_release_is_named(string fields, bool isRefused)
+    {
+        var nodes = new SayingNodes(3, "raft", 1);
+        Array.ForEach(fields.Split(' '), field => nodes.Statuses["a1:1"][field] = "0");
+
+        var line = await KnownSystems.Of("raft").BuiltIn!
+            .WireMismatchAsync(nodes, nodes.Statuses.Keys, any: true, Cancel);
+
+        Assert.Equal(isRefused ? "a1:1: " + NodeStatus.TooOld : null, line);
+    }
+
     [Fact]
     public async Task A_node_that_does_not_answer_is_named()
     {

@@ -58,22 +58,25 @@ public sealed class BuildFormatsTests
     public async Task Programs_are_asked_before_anything_is_touched()
     {
         Assert.SkipWhen(OperatingSystem.IsWindows(), "the node programs are scripts of a Unix shell");
-        using var first = new ScriptedNodes(OfFirstRelease);
+        using var tooOld = new ScriptedNodes(OfFirstRelease);
         using var alike = new ScriptedNodes("cat <<'E'\n"
             + """{"schema":"testbed.formats/1","wire":6,"stored":{"ecc":{"log":[3],"records":[1],"snapshots":[1]}}}"""
             + "\nE");
         using var other = new ScriptedNodes("cat <<'E'\n"
             + """{"schema":"testbed.formats/1","wire":7,"stored":{"ecc":{"log":[3]}}}""" + "\nE");
         using var stranger = new ScriptedNodes("echo hello");
-        var options = new TestRun { Level = Durability.Os, NodeProgram = first.Program };
+        var options = new TestRun { Level = Durability.Os, NodeProgram = alike.Program };
 
-        await BuildFormats.RequireAsync(options, first.Program, alike.Program, options.Time, Cancel);
+        await BuildFormats.RequireAsync(options, alike.Program, alike.Program, options.Time, Cancel);
         var why = await Assert.ThrowsAsync<UsageException>(
-            () => BuildFormats.RequireAsync(options, first.Program, other.Program, options.Time, Cancel));
+            () => BuildFormats.RequireAsync(options, alike.Program, other.Program, options.Time, Cancel));
         Wording.Hold(why.Message);
         why = await Assert.ThrowsAsync<UsageException>(
-            () => BuildFormats.RequireAsync(options, first.Program, stranger.Program, options.Time, Cancel));
+            () => BuildFormats.RequireAsync(options, alike.Program, stranger.Program, options.Time, Cancel));
         Wording.Hold(why.Message);
+        why = await Assert.ThrowsAsync<UsageException>(
+            () => BuildFormats.RequireAsync(options, tooOld.Program, alike.Program, options.Time, Cancel));
+        Assert.Contains("Testbed 0.11.0 or later", why.Message, StringComparison.Ordinal);
     }
 
     private static BuildFormats Today(string core)

@@ -103,8 +103,11 @@ public sealed class VerdictTests : IDisposable
     public void Summaries_of_earlier_releases_are_held_against_limits_with_the_metrics_they_have()
     {
         var old = Reads(995, 5, null) with { LatencyP99Us = 10, LatencyP999Us = 30_000 };
-        Assert.NotNull(Missed(new Thresholds { MaxReadP99Nanos = 20_000_000 }, old));
-        Assert.Null(Missed(new Thresholds { MaxReadP99Nanos = 20_000_000 }, old with { Failed = 0 }));
+        Assert.NotNull(Missed(new Thresholds { MaxReadP99Nanos = 20_000_000 }, Loaded(old)));
+        Assert.Null(Missed(new Thresholds { MaxReadP99Nanos = 20_000_000 }, Loaded(old with { Failed = 0 })));
+
+        static OperationSummary Loaded(OperationSummary stored) =>
+            ResultUpgrade.Of(Results.Sample.Summary("r", complete: true) with { Operations = [stored] }).Operations[0];
     }
 
     [Fact]

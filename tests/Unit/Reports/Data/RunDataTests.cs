@@ -62,10 +62,10 @@ public sealed class RunDataTests : IDisposable
             (0, "ok", 10, 2_000), (1, "failed", 5, null), (2, "failed", 5, null), (3, "ok", 10, 3_000));
         WindowSeries waiting = Series((0, "ok", 10, 2_000), (1, "ok", 5, 950_000), (3, "ok", 10, 3_000));
 
-        Assert.Equal(200_000_000, failing.StallNs(0, 1));
-        Assert.Equal(950_000_000, waiting.StallNs(0, 1));
-        Assert.Equal(3_000_000, waiting.StallNs(0.35, 1));
-        Assert.Null(waiting.StallNs(5, 6));
+        Assert.Equal(200_000_000, RunUpgrade.LongestStall(failing, 0, 1));
+        Assert.Equal(950_000_000, RunUpgrade.LongestStall(waiting, 0, 1));
+        Assert.Equal(3_000_000, RunUpgrade.LongestStall(waiting, 0.35, 1));
+        Assert.Null(RunUpgrade.LongestStall(waiting, 5, 6));
     }
 
     [Fact]

@@ -17,8 +17,9 @@ public sealed class RecoverySentenceTests
         {
             AppliedNs = clock.Nanos(from), CaughtUpNs = clock.Nanos(until), FullRecoveryNs = null,
         });
+        var stored = FakeRun.Stored with { Faults = [.. faults] };
 
-        var text = SummaryForms.Render(run with { Summary = run.Summary with { Faults = [.. faults] } });
+        var text = SummaryForms.Render(run with { Summary = ResultUpgrade.Of(stored) });
 
         Assert.Contains(phrase, text, StringComparison.Ordinal);
     }

@@ -11,11 +11,8 @@ public sealed class SummaryLineTests
     public void One_line_says_why_a_run_is_not_good_and_that_nothing_was_measured()
     {
         var run = FakeRun.Nothing();
-        run = run with
-        {
-            Summary = run.Summary with { Verdict = VerdictKind.Void,
-            VerdictReason = "the cluster did not start:\nno port" },
-        };
+        var cause = new Cause(CauseKind.ClusterDidNotStart, "the cluster did not start:\nno port");
+        run = run with { Summary = run.Summary.WithCauses(cause) };
         Wording.Hold(SummaryLine.Of(run));
     }
 

@@ -145,7 +145,8 @@ public sealed class ThresholdTests
         Assert.Equal((1, "Every read is explained., but read p99 2.60 ms is above 1.00 ms"),
             (valid.ExitCode, valid.VerdictReason));
 
-        var isVoid = ThresholdCheck.Judge(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }, thresholds);
+        var isVoid = ThresholdCheck.Judge(
+            ResultUpgrade.Of(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }), thresholds);
         Assert.Equal([null, null], isVoid.Limits.Select(threshold => threshold.IsMet));
         Assert.Equal((4, "Every read is explained."), (isVoid.ExitCode, isVoid.VerdictReason));
     }
