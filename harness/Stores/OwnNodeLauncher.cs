@@ -26,7 +26,8 @@ internal sealed class OwnNodeLauncher(SystemDescription system) : NodeLauncher
         ];
         foreach (var option in system.Options)
         {
-            if (node.Layout.Settings[option] is { } value)
+            // Omit defaults, so that each build runs with its own, and a gate notices a changed one.
+            if (node.Layout.Settings[option] is { } value && value != option.Default)
             {
                 words.AddRange([option.Name, value]);
             }

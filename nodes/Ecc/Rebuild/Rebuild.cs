@@ -53,11 +53,8 @@ internal sealed class Rebuild
     /// <summary>The number of lanes that may wait for responses at once.</summary>
     internal CatchUpWindow Window { get; }
 
-    /// <summary>
-    /// The peers that have served a listing since their link came up. Only they are asked to add their elements,
-    /// because such a listing is awaited without asking other peers.
-    /// </summary>
-    internal uint Serving { get; private set; }
+    /// <summary>The peers that can add their elements to a listing.</summary>
+    internal uint Offering { get; private set; }
 
     internal long RebuiltBytes => _lanes.Sum(l => l.RebuiltBytes);
 
@@ -183,11 +180,15 @@ internal sealed class Rebuild
         return isFree;
     }
 
-    internal void LinkDown(int node) => Serving &= ~(1u << node);
+    /// <summary>
+    /// Forgets the peer's offer. A listing with elements is awaited without asking other peers, so it must not be
+    /// requested from a peer that may be down or empty.
+    /// </summary>
+    internal void LinkDown(int node) => Offering &= ~(1u << node);
 
     internal void OnScanReply(int node, in EccSlotScanReply reply, int messageBytes)
     {
-        Serving |= reply.Head.Ready ? 1u << node : 0;
+        Offering |= reply.OffersElements ? 1u << node : 0;
         Take(reply.Head, messageBytes);
         foreach (var lane in _lanes)
         {

@@ -199,7 +199,7 @@ internal sealed class RebuildLane
         _peers.Begin(_now);
         var nodes = _peers.AskMore(_failures > 0 ? _code.Nodes : _code.Quorum);
         BeginExchange(nodes);
-        _listsElements = _failures == 0 && _now >= _plainUntil && (nodes & ~_rebuild.Serving) == 0;
+        _listsElements = _failures == 0 && _now >= _plainUntil && (nodes & ~_rebuild.Offering) == 0;
         if (_listsElements)
         {
             // Such replies may take long on a slow link, and another peer's quicker listing would waste them.

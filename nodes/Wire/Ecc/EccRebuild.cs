@@ -28,7 +28,8 @@ public readonly record struct EccSlotScan(
 
     /// <summary>
     /// Asks the peer to add its element to each small finalised version whose width exceeds this number. Peers with the
-    /// ranks 0, 1, 2 and so on thus send just enough elements. Null asks for no elements.
+    /// ranks 0, 1, 2 and so on thus send just enough elements. Must be null unless the peer has shown
+    /// <see cref="EccSlotScanReply.OffersElements"/>.
     /// </summary>
     public byte? Rank { get; init; }
 
@@ -73,13 +74,16 @@ public readonly record struct EccSlotScan(
 
 /// <summary>The reply to an <see cref="EccSlotScan"/>.</summary>
 /// <param name="Head">The common reply header. <c>Ready</c> refers to the first group's slot, and <c>Fin</c>
-/// only holds <see cref="Offer"/>.</param>
+/// only holds <see cref="OffersElements"/>.</param>
 /// <param name="Next">The group at which to continue the scan. The entries of all earlier groups are complete.</param>
 /// <param name="Entries">The unordered entries, to be read with <see cref="EccSlotEntry.TryRead"/>.</param>
 public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, ReadOnlyMemory<byte> Entries)
 {
-    /// <summary>The <c>Fin</c> of a ready peer. Nodes of 0.11.0 send a rank only after they have seen it.</summary>
+    /// <summary>The <c>Fin</c> of a peer that offers elements. A peer that is not ready sends none.</summary>
     public static EccVersion Offer => new(1);
+
+    /// <summary>True if the peer may be sent a <see cref="EccSlotScan.Rank"/>.</summary>
+    public bool OffersElements => Head.Fin == Offer;
 
     public int MaxBytes => EccReplyHead.MaxBytes + 8 + Entries.Length;
 

@@ -18,12 +18,12 @@ public sealed class RoleNewsTests
     {
         var run = Run(summary => summary with
         {
-            Verdict = verdict, VerdictReason = "the reason", CheckReason = null,
+            Verdict = verdict, VerdictReason = "the reason", CheckReason = null, Causes = [],
             SplitBrains = [Split with { BothAcceptedWrites = true }],
             FinalState = new(Leadership.TooManyPrimaries, ["n0", "n1"], ["n2"], []),
         });
 
-        var headline = RunHeadline.Of(new Findings(run));
+        var headline = RunHeadline.Of(new Findings(RunUpgrade.Of(run)));
 
         Assert.StartsWith(
             "The run leaves two primaries: db0 and db1. The run leaves the container db2 down. "

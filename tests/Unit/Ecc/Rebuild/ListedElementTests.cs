@@ -4,7 +4,7 @@ using Testbed.Wire;
 
 namespace Testbed.Tests.Unit.Ecc;
 
-/// <summary>A rebuild takes small elements from the listings of its peers.</summary>
+/// <summary>A rebuild takes small elements from the listings of the peers that offer them.</summary>
 public sealed class ListedElementTests : EmptyNode
 {
     private static readonly byte[] Value = FailureTableTests.MakeValue(30);
@@ -15,7 +15,7 @@ public sealed class ListedElementTests : EmptyNode
     [InlineData(3)]
     public void A_value_of_any_width_is_rebuilt_without_a_fetch(int width)
     {
-        var scans = AfterFirstPage();
+        var scans = AfterFirstPage(offering: 3);
 
         Assert.Equal([0, 1, 2], scans.Select(each => (int?)each.Scan.Rank).Order());
         scans.ForEach(each => List(each.Peer, each.Scan, V(10, width)));
@@ -27,7 +27,7 @@ public sealed class ListedElementTests : EmptyNode
     [Fact]
     public void A_corrupt_element_in_a_listing_is_fetched_again()
     {
-        AfterFirstPage().ForEach(each => List(each.Peer, each.Scan, V(10), isCorrupt: each.Scan.Rank == 1));
+        AfterFirstPage(offering: 3).ForEach(each => List(each.Peer, each.Scan, V(10), isCorrupt: each.Scan.Rank == 1));
 
         Assert.False(Core.Replica.HasElement(Key, Hash, V(10)));
         GiveElements();
@@ -35,9 +35,13 @@ public sealed class ListedElementTests : EmptyNode
     }
 
     [Fact]
-    public void A_peer_that_reconnects_is_first_asked_for_a_plain_listing()
+    public void No_rank_is_sent_until_all_asked_peers_have_made_an_offer() =>
+        Assert.Equal([null, null, null], AfterFirstPage(offering: 2).Select(each => each.Scan.Rank));
+
+    [Fact]
+    public void A_peer_that_reconnects_must_offer_its_elements_again()
     {
-        var scans = AfterFirstPage();
+        var scans = AfterFirstPage(offering: 3);
         scans.SkipLast(1).ToList().ForEach(each => List(each.Peer, each.Scan, next: 2));
         var peer = Endpoint.Peer(new NodeId(scans[0].Peer));
         Core.LinkDown(peer, Output);
@@ -51,7 +55,7 @@ public sealed class ListedElementTests : EmptyNode
     [Fact]
     public void Slow_listings_with_elements_are_awaited_and_then_replaced_by_plain_ones()
     {
-        AfterFirstPage();
+        AfterFirstPage(offering: 3);
 
         Tick(400_000);
         Assert.Empty(TakeScans());
@@ -75,15 +79,15 @@ public sealed class ListedElementTests : EmptyNode
         Assert.True(Core.Readiness.IsReady);
     }
 
-    /// <summary>Returns the scans that follow an empty first page.</summary>
-    private List<(byte Peer, EccSlotScan Scan)> AfterFirstPage()
+    /// <summary>Returns the scans that follow an empty first page, in which so many peers offered elements.</summary>
+    private List<(byte Peer, EccSlotScan Scan)> AfterFirstPage(int offering)
     {
         Boot(Options(amnesia: true));
         Register();
-        foreach (var (peer, scan) in TakeScans())
+        foreach (var (index, (peer, scan)) in TakeScans().Index())
         {
             Assert.Null(scan.Rank);
-            List(peer, scan, next: 1);
+            List(peer, scan, next: 1, offers: index < offering);
         }
 
         return TakeScans();
@@ -105,7 +109,8 @@ public sealed class ListedElementTests : EmptyNode
     }
 
     private void List(
-        byte peer, EccSlotScan scan, EccVersion version = default, uint? next = null, bool isCorrupt = false)
+        byte peer, EccSlotScan scan, EccVersion version = default, uint? next = null, bool offers = true,
+        bool isCorrupt = false)
     {
         var entries = new byte[256];
         var length = 0;
@@ -118,7 +123,8 @@ public sealed class ListedElementTests : EmptyNode
                 entries, Key, version, Value.Length, isFin: true, holds: true, scan.Rank < version.Width ? blob : []);
         }
 
-        var head = new EccReplyHead(scan.ExchangeId, Known[peer], true, Bytes(Known), EccSlotScanReply.Offer);
+        var head = new EccReplyHead(
+            scan.ExchangeId, Known[peer], true, Bytes(Known), offers ? EccSlotScanReply.Offer : EccVersion.None);
         var reply = new EccSlotScanReply(head, next ?? scan.End, entries.AsMemory(0, length));
         var buffer = new byte[reply.MaxBytes];
         Receive(peer, buffer[..reply.Write(buffer)]);

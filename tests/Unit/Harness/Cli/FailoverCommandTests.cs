@@ -39,7 +39,7 @@ public sealed class FailoverCommandTests
         using var cli = new CliRun();
         cli.Variables["TESTBED_NODES"] = variable;
         var path = Path.Combine(cli.DirectoryPath, "test.options");
-        await File.WriteAllTextAsync(path, "seed=1\n" + file, TestContext.Current.CancellationToken);
+        await File.WriteAllTextAsync(path, file, TestContext.Current.CancellationToken);
 
         await cli.Run("failover", Url, "--trigger", "switch", "--yes", "--options", path);
 

@@ -33,7 +33,7 @@ public sealed class ReleasedManifestTests
         Assert.Equal((0, ""), (await cli.Run("rerun", run.FullPath), cli.Error));
         var (then, again) = (run.ReadManifest(), cli.Captured!);
         var now = RunManifest.Build(again.Plan(), "r", DateTimeOffset.UnixEpoch, "");
-        string[] ofOneRun = ["seed_given", "key_prefix", "limits_file", "results", "data_elements"];
+        string[] ofOneRun = ["seed_given", "key_prefix", "limits_file", "results", "data_elements", "label"];
         Assert.All(then.Options.Where(option => option.Value.Length > 0 && !ofOneRun.Contains(option.Key)),
             option => Assert.Equal(option, KeyValuePair.Create(option.Key, now.Options[option.Key])));
         Assert.Equal(then.Labels, now.Labels);

@@ -125,7 +125,7 @@ public sealed class ThresholdOptionTests
         using var cli = new CliRun();
         var run = RunDirectory.Create(cli.DirectoryPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
         run.Write(Sample.Manifest(run.RunId));
-        run.Write(Sample.Summary(run.RunId, complete: true));
+        run.Write(Sample.Summary(run.RunId, complete: true) with { CheckReason = "every read is explained" });
         Assert.Equal((0, ""), (await cli.Run("report", run.FullPath, "--json"), cli.Error));
         Assert.Equal(await File.ReadAllTextAsync(run.SummaryPath, Cancel), cli.Out);
 

@@ -209,7 +209,7 @@ public sealed class FindRateTests : IDisposable
         _made.Add(run);
         var micros = run.RatePerSecond <= Highest ? 2_000 : 50_000;
         var reads = new OperationSummary("measured", "read", 100, 0, 0, 0, 0, 0, 100, micros, micros, micros, micros,
-            micros, micros, micros, 0);
+            micros, micros, micros, 0, micros, micros, micros, micros, micros);
         var summary = change(ThresholdCheck.Judge(
             Sample.Summary($"r{_made.Count}", complete: true) with { Limits = [], Operations = [reads] },
             run.Thresholds.All));

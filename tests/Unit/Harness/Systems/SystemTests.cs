@@ -71,7 +71,7 @@ public sealed class SystemTests
     }
 
     [Fact]
-    public void A_state_file_has_a_line_for_every_option_so_that_earlier_versions_find_theirs()
+    public void A_state_file_has_a_line_for_each_option_of_its_store()
     {
         using var directory = new ScratchDirectory();
         var path = Path.Combine(directory.FullPath, "cluster.json");
@@ -85,7 +85,7 @@ public sealed class SystemTests
 
         using var lines = JsonDocument.Parse(File.ReadAllText(path));
         Assert.Equal("fixed", lines.RootElement.GetProperty("width").GetString());
-        Assert.Equal("index", lines.RootElement.GetProperty("reads").GetString());
+        Assert.False(lines.RootElement.TryGetProperty("reads", out _));
         Assert.Equal(4096, lines.RootElement.GetProperty("rebuild_bytes_per_second").GetInt64());
         Assert.Equal(state.Settings, ClusterState.Load(path)!.Settings);
     }

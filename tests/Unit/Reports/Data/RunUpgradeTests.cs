@@ -51,8 +51,7 @@ public sealed class RunUpgradeTests
         RunData run = RunUpgrade.Of(Old with { Faults = [kill], Nodes = samples });
 
         Assert.Equal(hasSuccessor ? null : "n2", run.Summary.Failovers?.Attempts.Single().Primary);
-        Assert.NotEqual(
-            hasSuccessor, SummaryForms.Render(run).Contains("no failover", StringComparison.OrdinalIgnoreCase));
+        Assert.NotEqual(hasSuccessor, SummaryForms.Render(run).Contains("Nobody took over", StringComparison.Ordinal));
     }
 
     [Fact]

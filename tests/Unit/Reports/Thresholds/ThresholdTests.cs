@@ -17,7 +17,7 @@ public sealed class ThresholdTests
         "measured", "update", 200, 0, 0, 0, 0, 0, 20, 500, 900, 5000, 6000, 7000, 500, 900, 0,
         OfferedP99Us: 5000, OfferedP50Us: 500, OfferedP90Us: 900, OfferedP999Us: 6000, OfferedP95Us: 950);
 
-    private static readonly Summary Run = Sample.Summary("r", complete: true) with
+    private static readonly Summary Run = ResultUpgrade.Of(Sample.Summary("r", complete: true) with
     {
         Limits = [],
         Phases =
@@ -33,7 +33,7 @@ public sealed class ThresholdTests
         Downtime = [new DowntimeMetrics("measured", 0, 350_000_000, 350_000_000)],
         Nodes = [new NodeTotals("n0", 1.5, 100, 1, 2, null, 0, true, "up"),
             new NodeTotals("n1", 2.5, 300, 1, 2, null, 0, true, "up")],
-    };
+    });
 
     [Theory]
     [InlineData("read.p99 < 20ms", "read.p99", "<", 20_000, "measured")]
