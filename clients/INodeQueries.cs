@@ -9,6 +9,9 @@ internal interface INodeQueries : IDisposable
     /// <inheritdoc cref="AskServer"/>
     Task<Fact<string>> AnswerAsync(string question, CancellationToken cancel);
 
+    /// <summary>Sends a frequent query, on a connection that stays open if possible. Calls must not overlap.</summary>
+    Task<string> PollAsync(string query, CancellationToken cancel) => QueryAsync(query, cancel);
+
     /// <summary>Reads the node's role and configuration. Returns null if the client cannot tell.</summary>
     Task<NodeSurvey?> SurveyAsync(CancellationToken cancel) => Task.FromResult<NodeSurvey?>(null);
 
@@ -23,7 +26,8 @@ internal interface INodeQueries : IDisposable
         Task.FromResult<SpareConnections?>(reported);
 
     /// <summary>
-    /// Reads how much more the server can store, and what operations use up. Calls must not overlap.
+    /// Reads how much more the server can store, and what operations use up. Calls must not overlap with each other or
+    /// with polls.
     /// </summary>
     Task<StoreSpace> SpaceAsync(CancellationToken cancel);
 

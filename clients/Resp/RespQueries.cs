@@ -55,8 +55,7 @@ internal sealed class RespQueries : INodeQueries
         return new Unknown(gap, reply.Text.Split(". ")[0].TrimEnd('.'));
     }
 
-    /// <summary>Sends a frequent query, on a connection that stays open. Calls must not overlap.</summary>
-    private async Task<string> PollAsync(string query, CancellationToken cancel)
+    public async Task<string> PollAsync(string query, CancellationToken cancel)
     {
         var isNew = _polling is null;
         _polling ??= new RespConnection(_address, _login, CancellationToken.None);

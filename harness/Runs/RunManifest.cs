@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
 using Testbed.Results;

@@ -40,8 +40,9 @@ public sealed class FailoverCommandTests
         cli.Variables["TESTBED_NODES"] = variable;
         var path = Path.Combine(cli.DirectoryPath, "test.options");
         await File.WriteAllTextAsync(path, file, TestContext.Current.CancellationToken);
+        string[] options = file.Length == 0 ? [] : ["--options", path];
 
-        await cli.Run("failover", Url, "--trigger", "switch", "--yes", "--options", path);
+        await cli.Run(["failover", Url, "--trigger", "switch", "--yes", .. options]);
 
         Assert.Equal("", cli.Error);
         Assert.Equal(["127.0.0.1:5432"], cli.Captured!.Store.AttachTo);
