@@ -79,8 +79,10 @@ public sealed class LossTests
             "--allow-outage");
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.Equal(0, summary.Check.LostWrites);
-        Assert.All(summary.Faults,
-            f => Assert.True(f.UnavailableReadNs > 0 && f.UnavailableWriteNs > 0, $"no outage: {f}"));
+
+        // The cluster survives the first kill, so the outage is that of the second.
+        var fatal = summary.Faults.MaxBy(fault => fault.AppliedNs);
+        Assert.True(fatal is { UnavailableReadNs: > 0, UnavailableWriteNs: > 0 }, $"no outage: {fatal}");
         if (durability == "os")
         {
             Assert.Null(summary.DeclaredLost);
