@@ -3,7 +3,6 @@ using System.Runtime.InteropServices;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
 using Testbed.Results;
@@ -140,7 +139,6 @@ internal static class RunManifest
         ["namespace"] = o.Place.Kube.Namespace ?? "",
         ["harness_image"] = o.Place.Kube.Image,
         ["machine_wait_ns"] = Text(o.Place.Kube.MachineWaitNanos),
-        ["label"] = o.Output.Labels.FirstOrDefault() ?? "",
         ["results"] = o.Output.ResultsRoot,
         ["lying_nodes"] = string.Join(',', o.Place.LyingNodes),
         ["plant"] = o.Place.Plant ?? "",
@@ -152,12 +150,12 @@ internal static class RunManifest
         ["limits_file"] = o.Thresholds.LimitsFile ?? "",
     };
 
-    /// <summary>Returns the store-specific options. Options that belong to other stores get an empty value.</summary>
+    /// <summary>Returns the store-specific options.</summary>
     private static IEnumerable<KeyValuePair<string, string>> OwnOptionTexts(RunPlan run)
     {
-        foreach (var option in KnownSystems.Options)
+        foreach (var option in run.System.Options)
         {
-            yield return new(option.Key, run.System.Options.Contains(option) ? run.Store.Settings[option] ?? "" : "");
+            yield return new(option.Key, run.Store.Settings[option] ?? "");
         }
 
         if (run.Load.Retries > 0)

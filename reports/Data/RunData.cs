@@ -42,7 +42,7 @@ public sealed record RunData
 
     public IReadOnlyList<NodeRow> Nodes { get; init; } = [];
 
-    /// <summary>The rows of <c>roles.csv</c>. Empty for runs before 0.9.0, and if the harness was killed.</summary>
+    /// <summary>The rows of <c>roles.csv</c>, if the run has it. Read them through <see cref="Roles"/>.</summary>
     public IReadOnlyList<RoleRow> RoleRows { get; init; } = [];
 
     public IReadOnlyList<CpuRow> Cpu { get; init; } = [];
@@ -69,7 +69,7 @@ public sealed record RunData
         Manifest manifest = run.ReadManifest();
         IReadOnlyList<WindowRow> windows = ReadTable(run.ReadWindows);
         IReadOnlyList<FaultRow> faults = run.ReadFaults();
-        return new RunData
+        return RunUpgrade.Of(new RunData
         {
             DirectoryPath = ShortestPath(run.FullPath),
             Manifest = manifest,
@@ -84,15 +84,13 @@ public sealed record RunData
             Pauses = CsvRows.Read<PauseRow>(run.PausesPath),
             Budget = run.ReadBudget(),
             Anomalies = CsvRows.Read<AnomalyRow>(run.AnomaliesPath),
-        };
+        });
 
         IReadOnlyList<T> ReadTable<T>(Func<IReadOnlyList<T>> read) =>
             isDeferred ? new DeferredRows<T>(read) : read();
     }
 
-    /// <summary>Builds the timeline of roles, from the samples of the nodes if the run recorded none.</summary>
-    public RoleTimeline Roles() =>
-        RoleRows.Count > 0 ? new(RoleRows.Select(row => row.ToSpan())) : RoleTimeline.OfSamples(Nodes);
+    public RoleTimeline Roles() => RunUpgrade.RolesOf(this);
 
     /// <summary>Makes a path relative if it is under the current directory, as a user would type it.</summary>
     private static string ShortestPath(string path)

@@ -19,7 +19,7 @@ public sealed record LatencyPoint(
     public static IReadOnlyList<LatencyPoint> All { get; } =
     [
         P50, P90, new("p95", 950, _ => null, o => o.OfferedP95Us), P99, P999,
-        new("max", 1000, o => o.LatencyMaxUs, _ => null),
+        new("max", 1000, o => o.LatencyMaxUs, o => o.LatencyMaxUs),
     ];
 
     /// <summary>Returns the one-based nearest rank of a percentile among <c>count</c> operations.</summary>
@@ -27,17 +27,8 @@ public sealed record LatencyPoint(
 
     /// <summary>
     /// Returns this percentile over all offered operations, in us. An unsuccessful operation counts as infinitely slow.
-    /// Summaries from earlier releases lack most of these values, so the closest percentile of successful operations
-    /// that is an upper bound is used instead.
     /// </summary>
-    public double Of(OperationSummary metrics)
-    {
-        var good = metrics.Answered;
-        var rank = Rank(metrics.Offered, PerMille);
-        return (rank > good ? null
-            : Offered(metrics) ?? (good == metrics.Offered ? Good(metrics) : null)
-                ?? All.Where(p => rank * 1000 <= good * p.PerMille).Select(p => p.Good(metrics))
-                    .FirstOrDefault(micros => micros is not null))
-            ?? double.PositiveInfinity;
-    }
+    public double Of(OperationSummary metrics) =>
+        Rank(metrics.Offered, PerMille) <= metrics.Answered && Offered(metrics) is { } micros
+            ? micros : double.PositiveInfinity;
 }

@@ -180,7 +180,10 @@ internal sealed class Rebuild
         return isFree;
     }
 
-    /// <summary>The peer may come back as an older release.</summary>
+    /// <summary>
+    /// Forgets the peer's offer. A listing with elements is awaited without asking other peers, so it must not be
+    /// requested from a peer that may be down or empty.
+    /// </summary>
     internal void LinkDown(int node) => Offering &= ~(1u << node);
 
     internal void OnScanReply(int node, in EccSlotScanReply reply, int messageBytes)

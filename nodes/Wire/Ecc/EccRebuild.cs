@@ -79,10 +79,10 @@ public readonly record struct EccSlotScan(
 /// <param name="Entries">The unordered entries, to be read with <see cref="EccSlotEntry.TryRead"/>.</param>
 public readonly record struct EccSlotScanReply(EccReplyHead Head, uint Next, ReadOnlyMemory<byte> Entries)
 {
-    /// <summary>The <c>Fin</c> of a peer that offers elements. Nodes before 0.9.0 send none, and ignore it.</summary>
+    /// <summary>The <c>Fin</c> of a peer that offers elements. A peer that is not ready sends none.</summary>
     public static EccVersion Offer => new(1);
 
-    /// <summary>True if the peer understands <see cref="EccSlotScan.Rank"/>.</summary>
+    /// <summary>True if the peer may be sent a <see cref="EccSlotScan.Rank"/>.</summary>
     public bool OffersElements => Head.Fin == Offer;
 
     public int MaxBytes => EccReplyHead.MaxBytes + 8 + Entries.Length;

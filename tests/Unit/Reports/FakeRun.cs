@@ -29,10 +29,20 @@ internal sealed class FakeRun
     public VerdictKind Verdict { get; init; } = VerdictKind.Valid;
     public string Durability { get; init; } = "os";
 
+    /// <summary>The summary of the default run, as release 0.1.0 would have stored it.</summary>
+    public static Summary Stored
+    {
+        get
+        {
+            FakeRun run = new();
+            return run.Summary(run.Windows());
+        }
+    }
+
     public RunData Build()
     {
         List<WindowRow> windows = Windows();
-        return new RunData
+        return RunUpgrade.Of(new RunData
         {
             DirectoryPath = "results/runs/20260301T101500Z-" + Strategy + "-b-kill2-7f3a",
             Manifest = Manifest(),
@@ -41,7 +51,7 @@ internal sealed class FakeRun
             Latencies = Latencies(),
             Faults = Faults(),
             Nodes = Nodes(),
-        };
+        });
     }
 
     /// <summary>A run in which nothing happened at all.</summary>

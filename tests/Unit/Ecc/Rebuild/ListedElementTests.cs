@@ -35,7 +35,7 @@ public sealed class ListedElementTests : EmptyNode
     }
 
     [Fact]
-    public void No_rank_is_sent_if_one_peer_is_of_an_older_release() =>
+    public void No_rank_is_sent_until_all_asked_peers_have_made_an_offer() =>
         Assert.Equal([null, null, null], AfterFirstPage(offering: 2).Select(each => each.Scan.Rank));
 
     [Fact]

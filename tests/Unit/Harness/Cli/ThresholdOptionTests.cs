@@ -125,7 +125,7 @@ public sealed class ThresholdOptionTests
         using var cli = new CliRun();
         var run = RunDirectory.Create(cli.DirectoryPath, DateTimeOffset.UnixEpoch, "ecc", "a", "kill1");
         run.Write(Sample.Manifest(run.RunId));
-        run.Write(Sample.Summary(run.RunId, complete: true));
+        run.Write(Sample.Summary(run.RunId, complete: true) with { CheckReason = "every read is explained" });
         Assert.Equal((0, ""), (await cli.Run("report", run.FullPath, "--json"), cli.Error));
         Assert.Equal(await File.ReadAllTextAsync(run.SummaryPath, Cancel), cli.Out);
 
@@ -135,7 +135,7 @@ public sealed class ThresholdOptionTests
         var report = XDocument.Load(Path.Combine(other.DirectoryPath, "reports", "junit.xml"));
         Assert.Equal(["history is linearizable", "read.p99 < 20ms"],
             report.Descendants("testcase").Select(item => (string?)item.Attribute("name")));
-        Assert.False(Directory.Exists(run.ReportDirectory));
+        Assert.False(Directory.Exists(run.In("report")));
         Assert.Equal(64, await other.Run("report", run.FullPath, "--junit", "reports"));
     }
 

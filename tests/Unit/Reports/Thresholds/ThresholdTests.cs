@@ -17,7 +17,7 @@ public sealed class ThresholdTests
         "measured", "update", 200, 0, 0, 0, 0, 0, 20, 500, 900, 5000, 6000, 7000, 500, 900, 0,
         OfferedP99Us: 5000, OfferedP50Us: 500, OfferedP90Us: 900, OfferedP999Us: 6000, OfferedP95Us: 950);
 
-    private static readonly Summary Run = Sample.Summary("r", complete: true) with
+    private static readonly Summary Run = ResultUpgrade.Of(Sample.Summary("r", complete: true) with
     {
         Limits = [],
         Phases =
@@ -33,7 +33,7 @@ public sealed class ThresholdTests
         Downtime = [new DowntimeMetrics("measured", 0, 350_000_000, 350_000_000)],
         Nodes = [new NodeTotals("n0", 1.5, 100, 1, 2, null, 0, true, "up"),
             new NodeTotals("n1", 2.5, 300, 1, 2, null, 0, true, "up")],
-    };
+    });
 
     [Theory]
     [InlineData("read.p99 < 20ms", "read.p99", "<", 20_000, "measured")]
@@ -103,7 +103,7 @@ public sealed class ThresholdTests
     [InlineData("goodput > 0.95x in degraded", false, "19/s (threshold: 0.95x the steady-phase value of 21/s)", 19.0)]
     [InlineData("goodput < 5 in recovered", false, "there was no operation in recovered", null)]
     [InlineData("downtime < 300ms", false, "0.35 s", 350e6)]
-    [InlineData("read.downtime <= 0ms", true, "0 s", 0.0)]
+    [InlineData("reads.downtime <= 0ms", true, "0 s", 0.0)]
     [InlineData("failed < 0.5%", false, "0.8333 %", 10 / 1200.0)]
     [InlineData("unknown <= 0%", true, "0 %", 0.0)]
     [InlineData("max_rss_bytes < 300", false, "300 B", 300.0)]
@@ -145,7 +145,8 @@ public sealed class ThresholdTests
         Assert.Equal((1, "Every read is explained., but read p99 2.60 ms is above 1.00 ms"),
             (valid.ExitCode, valid.VerdictReason));
 
-        var isVoid = ThresholdCheck.Judge(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }, thresholds);
+        var isVoid = ThresholdCheck.Judge(
+            ResultUpgrade.Of(Run with { Verdict = VerdictKind.Void, ExitCode = 4 }), thresholds);
         Assert.Equal([null, null], isVoid.Limits.Select(threshold => threshold.IsMet));
         Assert.Equal((4, "Every read is explained."), (isVoid.ExitCode, isVoid.VerdictReason));
     }
