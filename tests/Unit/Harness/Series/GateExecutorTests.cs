@@ -11,7 +11,7 @@ namespace Testbed.Tests.Unit.Series;
 [Slow]
 public sealed partial class GateExecutorTests : IDisposable
 {
-    private const string WithoutCounters = "exit 64";
+    private const string WithoutCounters = """echo '{"schema":"testbed.costs/1","source":"","costs":[]}'""";
 
     private readonly FakeRuns _runs = new();
     private readonly CliRun _cli = new();

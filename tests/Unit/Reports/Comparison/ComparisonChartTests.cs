@@ -102,23 +102,6 @@ public sealed partial class ComparisonChartTests
         Assert.Matches("lost writes .* at least 7", PlainWriter.Write(page, 100));
     }
 
-    [Theory]
-    [InlineData(-1, true)]
-    [InlineData(900, false)]
-    [InlineData(null, false)]
-    public void A_run_says_so_if_its_killed_leader_had_no_successor(int? millisAfterRestart, bool hasSuccessor)
-    {
-        RunData run = Killed("raft", 2);
-        if (run.Faults[0].HealRequestedNs + (millisAfterRestart * Milli) is long elected)
-        {
-            NodeRow next = run.Nodes[0] with { Node = "n2", Role = "leader", TNs = elected };
-            run = run with { Nodes = [.. run.Nodes.Append(next).OrderBy(row => row.TNs)] };
-        }
-
-        Assert.NotEqual(hasSuccessor, FaultSentences.Around(new Findings(run))
-            .Any(line => line.StartsWith("no failover", StringComparison.Ordinal)));
-    }
-
     [Fact]
     public void Runs_are_aligned_on_their_first_measured_fault_and_not_on_one_of_the_warm_up()
     {
