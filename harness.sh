@@ -12,7 +12,7 @@ native=$root/artifacts/native
 log=$root/artifacts/build.log
 # A pipeline hides the exit code of the build, so this file remains if the build fails.
 unfinished=$root/artifacts/build.unfinished
-sources='harness clients nodes workloads chaos judging results reports'
+sources='harness clients nodes workloads chaos judging results evaluation reports'
 began=$(date +%s)
 
 # is_old STAMP DIR...

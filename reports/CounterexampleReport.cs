@@ -1,4 +1,7 @@
 using Testbed.Checker;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -22,7 +25,7 @@ public static class CounterexampleReport
     internal static string Render(string title, VerdictKind verdict, IsolationFinding isolation) => HtmlWriter.Write(
         new Document("Anomalies", ChartNames.Sentence(IsolationText.Strongest(isolation)))
         {
-            Subtitle = title, Word = verdict.Headline(), Look = Standing.LookOf(verdict),
+            Subtitle = title, Word = verdict.Headline(), Look = RunStatus.LookOf(verdict),
             Blocks =
             [
                 .. isolation.Anomalies.Select(anomaly => new Section(
@@ -38,7 +41,7 @@ public static class CounterexampleReport
             : $"No order of the operations explains the responses on the {Units.Count(keys, "key")} below.";
         return HtmlWriter.Write(new Document("Counterexamples", answer)
         {
-            Subtitle = title, Word = verdict.Headline(), Look = Standing.LookOf(verdict),
+            Subtitle = title, Word = verdict.Headline(), Look = RunStatus.LookOf(verdict),
             Blocks = [.. counterexamples.SelectMany(Blocks)],
         });
     }

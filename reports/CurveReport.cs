@@ -1,3 +1,8 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -11,12 +16,12 @@ public static class CurveReport
     public static ComparisonResult Write(
         IReadOnlyList<RunGroup> groups, string outDirectory, Func<Summary, Summary> judge, ChartPainter? painter)
     {
-        IEnumerable<(string Source, Findings Run)> named =
+        IEnumerable<(string Source, RunAnalysis Run)> named =
             from source in groups
             from run in source.Directories.Select(RunData.Load)
-            select (source.Name, new Findings(run with { Summary = judge(run.Summary) }));
-        (string Source, Findings Run)[] given = [.. named.DistinctBy(r => r.Run.Run.Manifest.RunId)];
-        (string Label, Findings Run)[] runs = [.. CurveLabels.Of(given)];
+            select (source.Name, new RunAnalysis(run with { Summary = judge(run.Summary) }));
+        (string Source, RunAnalysis Run)[] given = [.. named.DistinctBy(r => r.Run.Run.Manifest.RunId)];
+        (string Label, RunAnalysis Run)[] runs = [.. CurveLabels.Of(given)];
         if (LoadFigure.Of(runs) is not { } figure)
         {
             return new ComparisonResult("nothing to chart: none of these runs has usable measurements; see: harness list");
@@ -41,12 +46,12 @@ public static class CurveReport
         });
     }
 
-    private static Document DocumentOf(LoadFigure figure, (string Label, Findings Run)[] labelled)
+    private static Document DocumentOf(LoadFigure figure, (string Label, RunAnalysis Run)[] labelled)
     {
-        Findings[] runs = [.. labelled.Select(each => each.Run)];
-        (string Word, Look? Look)? spoiled = CompareText.Spoiled([], runs);
+        RunAnalysis[] runs = [.. labelled.Select(each => each.Run)];
+        (string Word, Look? Look)? spoiled = ComparisonText.Spoiled([], runs);
         string conditions = Conditions.Of(runs);
-        return new Document(figure.Title, $"{figure.Title}, {Units.Count(runs.Length, "run")}: {CompareText.Verdicts(runs)}")
+        return new Document(figure.Title, $"{figure.Title}, {Units.Count(runs.Length, "run")}: {ComparisonText.Verdicts(runs)}")
         {
             Subtitle = conditions, Word = spoiled?.Word ?? "MEASURED", Look = spoiled?.Look,
             NeedsWord = spoiled is not null,
@@ -65,7 +70,7 @@ public static class CurveReport
     }
 
     /// <summary>Names the differences between curves that share a panel, and the runs that did not pass.</summary>
-    private static IEnumerable<string> Cautions(LoadFigure figure, Findings[] runs)
+    private static IEnumerable<string> Cautions(LoadFigure figure, RunAnalysis[] runs)
     {
         List<string> cautions = [];
         foreach (IGrouping<string, LoadCurve> curves in figure.Curves.GroupBy(curve => curve.Workload))

@@ -1,5 +1,10 @@
 using System.Text;
 using System.Text.Json;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Gate;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -7,7 +12,7 @@ namespace Testbed.Reports;
 public static class GateReport
 {
     /// <summary>Returns the gate's conclusion as a single unwrapped line.</summary>
-    public static string Headline(GateFindings gate)
+    public static string Headline(GateResult gate)
     {
         string remarks = string.Join(' ', gate.Remarks);
         return TableLayout.Printable(GateHeadline.WithCause(gate) + (remarks.Length == 0 ? "" : $". {remarks}"));
@@ -17,7 +22,7 @@ public static class GateReport
     /// Writes <c>gate.json</c>, <c>gate.md</c>, <c>junit.xml</c> and, if there were runs, the comparison page. Returns
     /// the text report for the given terminal width.
     /// </summary>
-    public static string Write(GateFindings gate, string directory, int width, ChartPainter? painter = null)
+    public static string Write(GateResult gate, string directory, int width, ChartPainter? painter = null)
     {
         ArgumentNullException.ThrowIfNull(gate);
         Directory.CreateDirectory(directory);
@@ -36,6 +41,6 @@ public static class GateReport
     }
 
     /// <summary>Adds <c>gate.md</c> to the file that a CI server shows as a job's summary.</summary>
-    public static void AppendTo(string summaryFile, GateFindings gate) =>
+    public static void AppendTo(string summaryFile, GateResult gate) =>
         File.AppendAllText(summaryFile, OutputFilter.Apply(GateDocument.Markdown(gate)) + "\n", new UTF8Encoding(false));
 }

@@ -1,3 +1,5 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Reports;

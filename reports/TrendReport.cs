@@ -1,5 +1,7 @@
 using System.Globalization;
 using Testbed.Judging;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;
@@ -21,17 +23,17 @@ public static class TrendReport
     public static string Add(string file, string runDirectory, string? commit = null)
     {
         RunData run = RunData.Load(runDirectory);
-        Findings findings = new(run);
+        RunAnalysis analysis = new(run);
 
         // A run that misses a limit has valid metrics. Without it, a trend would hide the very change that it is for.
-        Standing standing = run.Summary.ExitCode == VerdictTable.MissedExitCode
-            ? Standing.Of(run.Summary with { ExitCode = 0 }) : findings.Standing;
-        if (standing.Look != Look.Good)
+        RunStatus status = run.Summary.ExitCode == VerdictTable.MissedExitCode
+            ? RunStatus.Of(run.Summary with { ExitCode = 0 }) : analysis.Status;
+        if (status.Look != Look.Good)
         {
-            return $"not added: {run.Manifest.RunId} is {standing.Word}, so its metrics are not valid";
+            return $"not added: {run.Manifest.RunId} is {status.Word}, so its metrics are not valid";
         }
 
-        TrendRow row = Row(findings, commit);
+        TrendRow row = Row(analysis, commit);
         using IDisposable turn = FileLock.Take(file);
         List<TrendRow> rows = Read(file);
         if (rows.Any(r => r.Run == row.Run))
@@ -55,7 +57,7 @@ public static class TrendReport
         rows.Insert(place, row);
         CsvRows.Write(file, rows);
         return $"added {row.Run} to {file}, which now has {Units.Count(rows.Count, "run")}"
-            + (SuccessRule.Failures(findings.Total) is { } failures ? $"; {failures}" : "") + Doubt(rows);
+            + (SuccessRule.Failures(analysis.Total) is { } failures ? $"; {failures}" : "") + Doubt(rows);
     }
 
     public static string Check(string file)
@@ -147,22 +149,22 @@ public static class TrendReport
         || TrendRow.Metrics.Select(metric => metric.Column).Concat(["time", "commit", "run", "setup"])
             .Contains(column.Trim(), StringComparer.OrdinalIgnoreCase);
 
-    private static TrendRow Row(Findings findings, string? commit)
+    private static TrendRow Row(RunAnalysis analysis, string? commit)
     {
-        Manifest m = findings.Run.Manifest;
+        Manifest m = analysis.Run.Manifest;
 
         // Record an infinite latency as the timeout, its lower bound. An empty cell would hide the problem.
         double timeoutMicros = long.TryParse(
             m.Options.GetValueOrDefault("timeout_ns"), CultureInfo.InvariantCulture, out long nanos)
                 ? nanos / 1e3 : 1e6;
-        IReadOnlyList<Metric> metrics = Metrics.For([findings]);
-        string setup = TrendSetup.Of(findings.Run).Cell;
+        IReadOnlyList<Metric> metrics = Metrics.For([analysis]);
+        string setup = TrendSetup.Of(analysis.Run).Cell;
         return TrendRow.Create(m.StartedUtc, commit ?? CommitOf(m), m.RunId, setup, ValueOf);
 
         double? ValueOf(string column)
         {
             Metric? metric = metrics.FirstOrDefault(each => each.Names.Contains(FailRule.NameOf(column)));
-            double? value = metric?.Value(findings);
+            double? value = metric?.Value(analysis);
             return value is double.PositiveInfinity ? timeoutMicros : value;
         }
     }

@@ -1,5 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;

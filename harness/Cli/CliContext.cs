@@ -9,7 +9,7 @@ using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Series.Shrinking;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

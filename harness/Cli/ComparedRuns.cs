@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

@@ -1,5 +1,5 @@
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

@@ -3,7 +3,7 @@ using System.CommandLine.Invocation;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

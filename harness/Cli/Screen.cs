@@ -1,5 +1,5 @@
 using Testbed.Faults;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

@@ -10,7 +10,7 @@ using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
 namespace Testbed.Harness.Docker;

@@ -35,7 +35,7 @@ public sealed class RunResult
     /// names without parameters, such as <c>staleness</c>. A null value means that the guarantee could not be checked.
     /// </summary>
     public IReadOnlyDictionary<string, bool?> Promises => _run.Summary.Promises.ToDictionary(
-        each => Reports.PromiseText.Of(each.Promise), each => each.Held);
+        each => Evaluation.PromiseText.Of(each.Promise), each => each.Held);
 
     /// <summary>The result of each threshold in the spec.</summary>
     public IReadOnlyList<ThresholdResult> Thresholds => [.. _run.Summary.Limits.Select(

@@ -5,7 +5,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

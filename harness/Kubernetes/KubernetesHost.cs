@@ -5,7 +5,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Injectors;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
 namespace Testbed.Harness.Kubernetes;

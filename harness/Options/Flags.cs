@@ -1,11 +1,12 @@
 using System.Globalization;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Documents;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Options;

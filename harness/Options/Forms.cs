@@ -1,11 +1,12 @@
 using System.Globalization;
 using Testbed.Checker;
 using Testbed.Clients.Urls;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Options;

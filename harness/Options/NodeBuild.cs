@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Options;
 

@@ -121,7 +121,7 @@ public sealed partial record RunSpec
     /// </summary>
     public IReadOnlyList<string> Promises
     {
-        get => Get(Flags.Promises) is { } said ? Reports.PromiseText.Of(said).Split(", ") : [];
+        get => Get(Flags.Promises) is { } said ? Evaluation.PromiseText.Of(said).Split(", ") : [];
         init => Values = Reading(Flags.Promises, value.Count == 0 ? [] : [string.Join(',', value)]).Values;
     }
 
@@ -156,7 +156,7 @@ public sealed partial record RunSpec
     }
 
     /// <summary>Formats the spec as arguments of <c>harness run</c>.</summary>
-    public override string ToString() => string.Join(' ', Arguments.Select(Reports.ShellWord.Quote));
+    public override string ToString() => string.Join(' ', Arguments.Select(Reports.Text.ShellWord.Quote));
 
     /// <summary>Returns true if both specs set the same options in the same order.</summary>
     public bool Equals(RunSpec? other) => other is not null && WithPasswords().SequenceEqual(other.WithPasswords());

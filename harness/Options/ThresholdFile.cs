@@ -1,5 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Options;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Options;
 

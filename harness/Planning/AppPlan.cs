@@ -1,13 +1,14 @@
 using System.Globalization;
 using System.Net;
 using System.Net.Security;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Load.App;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using static Testbed.Harness.UsageException;
 

@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Planning;

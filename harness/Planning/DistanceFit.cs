@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Planning;

@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
@@ -6,7 +7,6 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Planning;

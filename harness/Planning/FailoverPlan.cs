@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
@@ -5,7 +6,6 @@ using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 using static Testbed.Harness.UsageException;

@@ -1,9 +1,9 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
 using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Planning;

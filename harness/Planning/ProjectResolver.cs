@@ -3,7 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Planning;
 

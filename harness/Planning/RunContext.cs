@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
@@ -6,7 +7,6 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Planning;
 

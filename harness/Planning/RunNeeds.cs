@@ -1,10 +1,10 @@
 using System.Numerics;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Options.Parts;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Workloads;
 using static System.FormattableString;
 

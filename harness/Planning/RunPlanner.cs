@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
@@ -6,7 +7,6 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Planning;

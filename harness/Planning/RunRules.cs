@@ -1,10 +1,11 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Simulator;
 using Testbed.Workloads;

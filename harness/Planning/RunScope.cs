@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

@@ -1,4 +1,5 @@
 using Testbed.Clients.Connections;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
@@ -11,7 +12,6 @@ using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Harness.Runs.Upgrades;
 using Testbed.Injectors;
-using Testbed.Reports;
 using Testbed.Operations;
 using Testbed.Results;
 

@@ -1,10 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs.DataSets;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs;

@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;

@@ -1,5 +1,6 @@
 using System.Security.Cryptography;
 using System.Text;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load.Workloads;
 using Testbed.Harness.Machine.Timing;
@@ -9,6 +10,7 @@ using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.EarlyStops;
 using Testbed.Harness.Runs.Verdicts;
 using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;

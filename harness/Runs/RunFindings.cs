@@ -1,11 +1,11 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Verdicts;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

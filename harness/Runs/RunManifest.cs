@@ -171,7 +171,7 @@ internal static class RunManifest
 
         if (run.Network is { } network)
         {
-            yield return new(Reports.NetworkText.OptionKey, network.ToString());
+            yield return new(Evaluation.NetworkText.OptionKey, network.ToString());
         }
 
         var pairs = ResolvedSetup.Texts(

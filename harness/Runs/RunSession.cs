@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Load.Generators;
@@ -11,7 +12,6 @@ using Testbed.Harness.Runs.DataSets;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Harness.Runs.Verdicts;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs;

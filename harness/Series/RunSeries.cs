@@ -1,6 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using static System.FormattableString;
 
@@ -69,7 +70,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
 
     /// <summary>Formats a run's verdict and reason as printable text.</summary>
     public static string Describe(Summary run) =>
-        TableLayout.Printable($"{Standing.Of(run).Word}: {run.VerdictReason}");
+        TableLayout.Printable($"{RunStatus.Of(run).Word}: {run.VerdictReason}");
 
     /// <summary>Continues in the directory of an earlier series.</summary>
     public void Resume(string directory) => _directory = directory;
@@ -190,7 +191,7 @@ internal sealed class RunSeries(string command, string resultsRoot, SeriesPurpos
     /// </summary>
     private string Outcome(List<Summary> runs)
     {
-        var parts = runs.ConvertAll(run => run.ExitCode == ExitCodes.Ok ? Standing.Of(run).Word : Describe(run));
+        var parts = runs.ConvertAll(run => run.ExitCode == ExitCodes.Ok ? RunStatus.Of(run).Word : Describe(run));
         if (purpose == SeriesPurpose.Measuring)
         {
             parts.AddRange(runs.Select(NoiseText.Disturbed).OfType<string>().Take(1));

@@ -1,5 +1,5 @@
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series;

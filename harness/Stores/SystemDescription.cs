@@ -1,8 +1,8 @@
 using Testbed.Client;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Stores;

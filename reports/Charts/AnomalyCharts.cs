@@ -1,7 +1,7 @@
 using Testbed.Checker;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts stale reads and lost writes over time, grouped by the node that served the request.</summary>
 internal static class AnomalyCharts
@@ -11,28 +11,28 @@ internal static class AnomalyCharts
     private const int MaxShares = 12;
 
     /// <summary>Returns timeline panels for lost writes and stale reads, if any occurred.</summary>
-    public static IEnumerable<Panel> Panels(Findings findings, TimeFrame frame) => new[]
+    public static IEnumerable<Panel> Panels(RunAnalysis analysis, TimeFrame frame) => new[]
     {
-        Counts(findings, frame, "Lost writes, by time of acknowledgement", row => row.LostWrites),
-        Counts(findings, frame, "Stale reads", row => row.StaleReads),
+        Counts(analysis, frame, "Lost writes, by time of acknowledgement", row => row.LostWrites),
+        Counts(analysis, frame, "Stale reads", row => row.StaleReads),
     }.OfType<Panel>();
 
     /// <summary>Charts the age and share of stale reads. Returns no chart if no read was stale.</summary>
-    public static IEnumerable<Chart> Staleness(Findings findings)
+    public static IEnumerable<Chart> Staleness(RunAnalysis analysis)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         if (summary.Staleness.FirstOrDefault(row => row is { Phase: PhaseNames.Measured, StaleReads: > 0 })
             is not { } total)
         {
             return [];
         }
 
-        TimeFrame frame = new(findings);
-        AnomalyRow[] rows = [.. Shown(findings, frame).Where(row => row.StaleReads > 0)];
+        TimeFrame frame = new(analysis);
+        AnomalyRow[] rows = [.. Shown(analysis, frame).Where(row => row.StaleReads > 0)];
         PromiseFinding? promise = summary.Promises.FirstOrDefault(finding => finding.Promise == Promise.Staleness);
         double? bound = promise?.BoundNs / 1e6;
         List<Mark> marks = [.. frame.Background(), .. rows.GroupBy(row => row.Node).Select(node => new LineMark(
-            [.. node.Select(row => findings.Clock.Seconds(row.TNs))], [.. node.Select(row => row.AgeMaxNs / 1e6)],
+            [.. node.Select(row => analysis.Clock.Seconds(row.TNs))], [.. node.Select(row => row.AgeMaxNs / 1e6)],
             Of(node.Key).Tone) { Width = 0, DotRadius = 2.2, Opacity = 0.8, Name = Of(node.Key).Label })];
         List<LegendEntry> legend = [.. Legend(rows, LegendShape.Dot)];
         if (bound is double limit)
@@ -49,7 +49,7 @@ internal static class AnomalyCharts
         string title = $"{Units.Percent(total.StaleShare)} of the reads were stale: "
             + $"p50 {Units.Nanos(total.AgeP50Ns)}, p99 {Units.Nanos(total.AgeP99Ns)}, max {Units.Nanos(total.AgeMaxNs)}";
         Panel[] panels = frame.WithFaultNames([ages, Shares(summary)]);
-        return [new Chart("staleness", title, RunWords.Line(findings.Run.Manifest), panels)];
+        return [new Chart("staleness", title, RunWords.Line(analysis.Run.Manifest), panels)];
     }
 
     /// <summary>Charts the highest shares of stale reads by phase and node, or by phase if nodes are unknown.</summary>
@@ -66,21 +66,21 @@ internal static class AnomalyCharts
             percent => Units.Percent(percent / 100), [], 0) with { Height = 130 };
     }
 
-    private static Panel? Counts(Findings findings, TimeFrame frame, string title, Func<AnomalyRow, long> count)
+    private static Panel? Counts(RunAnalysis analysis, TimeFrame frame, string title, Func<AnomalyRow, long> count)
     {
-        long all = findings.Run.Anomalies.Sum(count);
+        long all = analysis.Run.Anomalies.Sum(count);
         if (all == 0)
         {
             return null;
         }
 
-        AnomalyRow[] rows = [.. Shown(findings, frame).Where(row => count(row) > 0)];
+        AnomalyRow[] rows = [.. Shown(analysis, frame).Where(row => count(row) > 0)];
         long nanos = WindowSeries.WindowNs * (long)Math.Ceiling((frame.X.Max - frame.X.Min) * 10 / MaxBars);
         List<Mark> marks = [.. frame.Background()];
         double largest = 1;
         foreach (IGrouping<long, AnomalyRow> bar in rows.GroupBy(row => row.TNs / nanos))
         {
-            (double x, double top) = (findings.Clock.Seconds(bar.Key * nanos), 0);
+            (double x, double top) = (analysis.Clock.Seconds(bar.Key * nanos), 0);
             foreach (IGrouping<string, AnomalyRow> node in bar.GroupBy(row => row.Node))
             {
                 marks.Add(new BoxMark(x, x + (nanos / 1e9), top, top += node.Sum(count), Of(node.Key).Tone)
@@ -101,9 +101,9 @@ internal static class AnomalyCharts
         };
     }
 
-    private static IEnumerable<AnomalyRow> Shown(Findings findings, TimeFrame frame) => findings.Run.Anomalies.Where(
-        row => findings.Clock.Seconds(row.TNs + WindowSeries.WindowNs) > frame.X.Min
-            && findings.Clock.Seconds(row.TNs) < frame.X.Max);
+    private static IEnumerable<AnomalyRow> Shown(RunAnalysis analysis, TimeFrame frame) => analysis.Run.Anomalies.Where(
+        row => analysis.Clock.Seconds(row.TNs + WindowSeries.WindowNs) > frame.X.Min
+            && analysis.Clock.Seconds(row.TNs) < frame.X.Max);
 
     private static IEnumerable<LegendEntry> Legend(IEnumerable<AnomalyRow> rows, LegendShape shape) =>
         rows.Select(row => row.Node).Distinct().Order(StringComparer.Ordinal).Select(n => Of(n) with { Shape = shape });

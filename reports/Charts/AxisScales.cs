@@ -1,6 +1,6 @@
 using System.Globalization;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Builds chart axes with readable limits and ticks.</summary>
 internal static class AxisScales

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts how many more nodes could fail before an outage, and before data loss, over time.</summary>
 internal static class BudgetPanel
@@ -9,11 +9,11 @@ internal static class BudgetPanel
     private const string Loss = "without data loss";
 
     /// <summary>Builds the panel. Returns null if the run recorded no fault budget.</summary>
-    public static Panel? Of(Findings findings, TimeFrame frame)
+    public static Panel? Of(RunAnalysis analysis, TimeFrame frame)
     {
         (double Seconds, BudgetRow Row)[] rows =
         [
-            .. findings.Run.Budget.Select(r => (findings.Clock.Seconds(r.TNs), r))
+            .. analysis.Run.Budget.Select(r => (analysis.Clock.Seconds(r.TNs), r))
                 .Where(r => r.Item1 >= frame.X.Min && r.Item1 <= frame.X.Max),
         ];
         if (rows.Length == 0)

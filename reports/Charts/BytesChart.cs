@@ -1,8 +1,10 @@
 using Testbed.Judging;
 using Testbed.Operations;
+using Testbed.Reports.Hunts;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// Charts the measured and theoretical storage overhead, and the bytes sent per operation. Each side has one group
@@ -10,17 +12,17 @@ namespace Testbed.Reports;
 /// </summary>
 internal static class BytesChart
 {
-    public static IEnumerable<Chart> Build(Findings findings) => Build(
-        "bytes", [(findings.Run.Manifest.SystemFacts.Title, [findings])],
-        RunWords.Line(findings.Run.Manifest));
+    public static IEnumerable<Chart> Build(RunAnalysis analysis) => Build(
+        "bytes", [(analysis.Run.Manifest.SystemFacts.Title, [analysis])],
+        RunWords.Line(analysis.Run.Manifest));
 
     /// <summary>Charts several sides together. Returns no chart if no store reports its stored bytes.</summary>
     public static IEnumerable<Chart> Build(
-        string name, IReadOnlyList<(string Label, IReadOnlyList<Findings> Runs)> sides, string subtitle) =>
+        string name, IReadOnlyList<(string Label, IReadOnlyList<RunAnalysis> Runs)> sides, string subtitle) =>
         sides.All(side => side.Runs[0].Run.Manifest.SystemFacts.HidesStored) ? []
             : [new Chart(name, Finding(sides), subtitle, [Stored(sides), Sent(sides)], 2)];
 
-    private static string Finding(IReadOnlyList<(string Label, IReadOnlyList<Findings> Runs)> sides)
+    private static string Finding(IReadOnlyList<(string Label, IReadOnlyList<RunAnalysis> Runs)> sides)
     {
         string[] parts =
         [
@@ -34,12 +36,12 @@ internal static class BytesChart
             : ChartNames.Sentence(string.Join("; ", parts));
     }
 
-    private static Panel Stored(IReadOnlyList<(string Label, IReadOnlyList<Findings> Runs)> sides)
+    private static Panel Stored(IReadOnlyList<(string Label, IReadOnlyList<RunAnalysis> Runs)> sides)
     {
         List<(string, double?, Tone)> bars = [];
         List<Mark> theory = [];
         double largest = 0;
-        foreach ((string label, IReadOnlyList<Findings> runs) in sides)
+        foreach ((string label, IReadOnlyList<RunAnalysis> runs) in sides)
         {
             int first = bars.Count;
             string whose = sides.Count > 1 ? label + ": " : "";
@@ -62,10 +64,10 @@ internal static class BytesChart
         };
     }
 
-    private static Panel Sent(IReadOnlyList<(string Label, IReadOnlyList<Findings> Runs)> sides)
+    private static Panel Sent(IReadOnlyList<(string Label, IReadOnlyList<RunAnalysis> Runs)> sides)
     {
         List<(string, double?, Tone)> bars = [];
-        foreach ((string label, IReadOnlyList<Findings> runs) in sides)
+        foreach ((string label, IReadOnlyList<RunAnalysis> runs) in sides)
         {
             string whose = sides.Count > 1 ? label + ": " : "";
             bars.Add(($"{whose}clients", Mean(runs, run => PerOperation(run.Summary.Bytes.ClientSentBytes, run)), Tone.Green));
@@ -78,10 +80,10 @@ internal static class BytesChart
         };
     }
 
-    private static double? Payload(IEnumerable<Findings> runs) =>
+    private static double? Payload(IEnumerable<RunAnalysis> runs) =>
         Mean(runs, run => run.Summary.Bytes.PayloadPerLogical);
 
-    private static double? Mean(IEnumerable<Findings> runs, Func<RunData, double?> value) =>
+    private static double? Mean(IEnumerable<RunAnalysis> runs, Func<RunData, double?> value) =>
         GeometricMean.Of(runs.Select(run => value(run.Run)).OfType<double>());
 
     private static double? PerOperation(long? bytes, RunData run)

@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// A renderer-independent description of a chart, in axis coordinates. Both the PNG and the SVG are drawn from it, so

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Labels and colours shared by several charts.</summary>
 internal static class ChartNames

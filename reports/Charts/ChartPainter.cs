@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// Renders charts as image files. This needs native libraries, so the calling program supplies the implementation. HTML

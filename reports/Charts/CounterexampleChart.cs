@@ -3,7 +3,7 @@ using Testbed.Checker;
 using Testbed.Operations;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// Draws a counterexample as a timeline, with a row per process, a bar per operation, and the offending operation

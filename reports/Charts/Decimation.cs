@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// Downsamples a long line to screen resolution. Extremes are kept so that short outages stay visible.

@@ -1,6 +1,7 @@
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Lays the failovers of <c>--failovers</c> over each other, aligned at their starts.</summary>
 internal static class FailoverChart
@@ -16,30 +17,30 @@ internal static class FailoverChart
     private const string Takeovers = "successor seen";
 
     /// <summary>Returns the charts of a series of failovers, beginning with the roles.</summary>
-    public static IEnumerable<Chart> Build(Findings findings) => RolesChart.Build(findings).Concat(Aligned(findings));
+    public static IEnumerable<Chart> Build(RunAnalysis analysis) => RolesChart.Build(analysis).Concat(Aligned(analysis));
 
-    private static IEnumerable<Chart> Aligned(Findings findings)
+    private static IEnumerable<Chart> Aligned(RunAnalysis analysis)
     {
-        if (findings is not { Series: not null, Failovers: [_, ..] attempts, Writes.IsEmpty: false })
+        if (analysis is not { Series: not null, Failovers: [_, ..] attempts, Writes.IsEmpty: false })
         {
             yield break;
         }
 
-        string cause = findings.Run.Faults is [var first, ..] ? first.Kind : "fault";
+        string cause = analysis.Run.Faults is [var first, ..] ? first.Kind : "fault";
         double last = attempts.Max(each => each.WriteOutages.Select(outage => outage.EndNs)
             .Append(each.TakeoverNs ?? each.StartNs).Max() - each.StartNs) / 1e9;
         double margin = Math.Clamp(last / 4, 1, 4);
         Axis time = AxisScales.Linear($"seconds since the {cause}", -margin, last + margin, wanted: 10);
         yield return new Chart(
             "failovers", "Failovers", $"Each is aligned at its {cause}",
-            [Bars([.. attempts.Take(MaxRows)], findings, time), Rates(attempts, findings, time)]);
+            [Bars([.. attempts.Take(MaxRows)], analysis, time), Rates(attempts, analysis, time)]);
     }
 
-    private static Panel Rates(IReadOnlyList<Incident> attempts, Findings findings, Axis time)
+    private static Panel Rates(IReadOnlyList<Incident> attempts, RunAnalysis analysis, Axis time)
     {
         // A window holds few writes, so a long axis averages several.
         int windows = (int)Math.Ceiling((time.Max - time.Min) * 1e9 / WindowSeries.WindowNs / MaxPoints);
-        (double Second, double Rate)[] all = [.. findings.Writes.Seconds.Zip(findings.Writes.DeliveredPerSecond)];
+        (double Second, double Rate)[] all = [.. analysis.Writes.Seconds.Zip(analysis.Writes.DeliveredPerSecond)];
         bool areNamed = attempts.Count <= Palette.Series.Count;
         List<LineMark> lines = [.. attempts.Select(Line)];
         return new Panel
@@ -54,8 +55,8 @@ internal static class FailoverChart
 
         LineMark Line(Incident failover, int i)
         {
-            double start = findings.Clock.Seconds(failover.StartNs);
-            double next = i + 1 < attempts.Count ? findings.Clock.Seconds(attempts[i + 1].StartNs) : double.MaxValue;
+            double start = analysis.Clock.Seconds(failover.StartNs);
+            double next = i + 1 < attempts.Count ? analysis.Clock.Seconds(attempts[i + 1].StartNs) : double.MaxValue;
             double until = Math.Min(start + time.Max, next - (2 * HalfWindow));
             var groups = all.Where(point => point.Second >= start + time.Min && point.Second < until)
                 .Chunk(windows).ToList();
@@ -69,7 +70,7 @@ internal static class FailoverChart
         }
     }
 
-    private static Panel Bars(IReadOnlyList<Incident> attempts, Findings findings, Axis time)
+    private static Panel Bars(IReadOnlyList<Incident> attempts, RunAnalysis analysis, Axis time)
     {
         List<Mark> marks = [new RuleMark(false, 0, Tone.Muted)];
         List<Tick> ticks = [];
@@ -90,7 +91,7 @@ internal static class FailoverChart
             if (failover.WritesDownNs is not null)
             {
                 double start = failover.WriteOutages.Take(1).Sum(outage => Math.Max(0, Since(outage.StartNs)));
-                TextMark label = new(start, y, IncidentText.Label(failover, findings), Tone.Ink, Anchor.Left)
+                TextMark label = new(start, y, IncidentText.Label(failover, analysis), Tone.Ink, Anchor.Left)
                 {
                     Until = time.Max,
                 };

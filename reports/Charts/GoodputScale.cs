@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// The unit in which charts draw goodput. In an open loop it is a percentage of the offered operations, because their
@@ -9,7 +9,7 @@ internal sealed record GoodputScale(bool IsShare)
     /// <summary>The top of the axis. The burst in which a store clears its backlog is cut off there.</summary>
     private const double MaxPercent = 130;
 
-    public static GoodputScale For(params IEnumerable<Findings> runs) =>
+    public static GoodputScale For(params IEnumerable<RunAnalysis> runs) =>
         new(runs.All(run => run.Run.Manifest.Load.IsPaced));
 
     public Axis AxisFor(IEnumerable<double> values) => IsShare

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts the cache hit ratio over time, and marks when it recovered after each fault.</summary>
 internal static class HitRatioPanel
@@ -8,21 +8,21 @@ internal static class HitRatioPanel
     private const string Windows = "100 ms windows";
     private const string Warm = "warm again";
 
-    public static Panel Of(CacheMetrics cache, Findings findings, TimeFrame frame)
+    public static Panel Of(CacheMetrics cache, RunAnalysis analysis, TimeFrame frame)
     {
-        Dictionary<double, double> known = new HitRatios(findings.Run.Windows).Windows
-            .DistinctBy(window => findings.Clock.Seconds(window.FromNs))
-            .ToDictionary(window => findings.Clock.Seconds(window.FromNs), window => 100 * window.Ratio);
+        Dictionary<double, double> known = new HitRatios(analysis.Run.Windows).Windows
+            .DistinctBy(window => analysis.Clock.Seconds(window.FromNs))
+            .ToDictionary(window => analysis.Clock.Seconds(window.FromNs), window => 100 * window.Ratio);
 
         // Leave a gap in the line for windows in which no read completed.
-        double[] seconds = findings.Reads.Seconds;
+        double[] seconds = analysis.Reads.Seconds;
         double[] percent = Array.ConvertAll(seconds, second => known.GetValueOrDefault(second, double.NaN));
         List<Mark> warm =
         [
             .. from recovery in cache.Recoveries
-               join fault in findings.Run.Faults on recovery.FaultId equals fault.Id
+               join fault in analysis.Run.Faults on recovery.FaultId equals fault.Id
                where recovery.WarmAfterNs > 0 && fault.AppliedNs is not null
-               let at = findings.Clock.Seconds(fault.AppliedNs!.Value + recovery.WarmAfterNs!.Value)
+               let at = analysis.Clock.Seconds(fault.AppliedNs!.Value + recovery.WarmAfterNs!.Value)
                select new RuleMark(false, at, Tone.Green) { Width = 1.5, Name = Warm },
         ];
         LegendEntry line = new(Windows, Tone.Blue);

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts the percentage of a sharded store's keys that were unavailable in each second.</summary>
 internal static class KeySharePanel

@@ -1,15 +1,16 @@
 using Testbed.Operations;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts the latency distribution of each phase, with separate panels for reads and writes.</summary>
 internal static class LatencySpectrumChart
 {
-    public static Chart Build(Findings findings)
+    public static Chart Build(RunAnalysis analysis)
     {
-        IReadOnlyList<string> phases = PhasesToDraw(findings);
-        LatencyRow[] rows = [.. findings.Run.Latencies.Where(r =>
+        IReadOnlyList<string> phases = PhasesToDraw(analysis);
+        LatencyRow[] rows = [.. analysis.Run.Latencies.Where(r =>
             r.IsLatency && OutcomeNames.Find(r.Outcome) == Outcome.Ok && r.ValueUs > 0
             && phases.Contains(r.Phase))];
         IReadOnlyList<string> operations = OperationWords.Sorted(rows.Select(r => r.Operation));
@@ -23,22 +24,22 @@ internal static class LatencySpectrumChart
         List<Panel> panels = [];
         AddPanels(panels, phases, rows, reads, "reads", y);
         AddPanels(panels, phases, rows, writes, "writes", y);
-        return new Chart("latency-spectrum", Finding(findings), RunWords.Line(findings.Run.Manifest),
+        return new Chart("latency-spectrum", Finding(analysis), RunWords.Line(analysis.Run.Manifest),
             panels, 2);
     }
 
     /// <summary>Returns the measured phases that have latencies, or the whole measurement if none do.</summary>
-    private static IReadOnlyList<string> PhasesToDraw(Findings findings)
+    private static IReadOnlyList<string> PhasesToDraw(RunAnalysis analysis)
     {
         string[] phases =
         [
-            .. findings.Clock.Phases.Select(p => p.Name).Distinct()
+            .. analysis.Clock.Phases.Select(p => p.Name).Distinct()
                 .Where(p => PhaseNames.IsMeasured(p))
-                .Where(p => findings.Run.Latencies.Any(r => r.Phase == p && r.IsLatency)),
+                .Where(p => analysis.Run.Latencies.Any(r => r.Phase == p && r.IsLatency)),
         ];
 
         // A load with stages is not steady, although its only phase has that name.
-        bool isWhole = phases.Length == 0 || (phases is [PhaseNames.Steady] && findings.Run.Manifest.Load.HasStages);
+        bool isWhole = phases.Length == 0 || (phases is [PhaseNames.Steady] && analysis.Run.Manifest.Load.HasStages);
         return isWhole ? [PhaseNames.Measured] : phases;
     }
 
@@ -115,17 +116,17 @@ internal static class LatencySpectrumChart
         return ([.. xs], [.. ys]);
     }
 
-    private static string Finding(Findings findings)
+    private static string Finding(RunAnalysis analysis)
     {
         ILookup<bool, string> isDisturbed = new[] { PhaseNames.Steady, PhaseNames.Fault, PhaseNames.Degraded }
-            .Where(_ => findings.Faults.Count > 0).ToLookup(findings.IsDisturbed);
-        string[] phases = [.. findings.Phases.Where(PhaseNames.IsMeasured).Where(findings.IsDisturbed)];
-        string disturbed = findings.Disturbed.Count == 0 ? "" : "; the machine was disturbed"
-            + (findings.Faults.Count > 0 && phases.Length > 0 ? " in " + string.Join(", ", phases) : "");
+            .Where(_ => analysis.Faults.Count > 0).ToLookup(analysis.IsDisturbed);
+        string[] phases = [.. analysis.Phases.Where(PhaseNames.IsMeasured).Where(analysis.IsDisturbed)];
+        string disturbed = analysis.Disturbed.Count == 0 ? "" : "; the machine was disturbed"
+            + (analysis.Faults.Count > 0 && phases.Length > 0 ? " in " + string.Join(", ", phases) : "");
         string[] parts =
-            [.. findings.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
+            [.. analysis.Total.Take(2).Select(total => OperationWords.Plural(total.Operation) + " "
             + string.Join(", ", isDisturbed[false]
-                .Select(phase => findings.Of(phase, total.Operation)).OfType<OperationSummary>()
+                .Select(phase => analysis.Of(phase, total.Operation)).OfType<OperationSummary>()
                 .Select(o => $"{P99(o)} in {o.Phase}")
                 .DefaultIfEmpty(P99(total))))];
         return parts.Length == 0 ? "No operation was measured" : "p99 latency: " + string.Join("; ", parts) + disturbed;

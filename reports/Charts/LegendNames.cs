@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Maps a chart's marks to legend entries, so that the page can label and toggle them.</summary>
 internal sealed class LegendNames

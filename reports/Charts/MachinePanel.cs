@@ -1,15 +1,15 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts the CPU used by the run, used by other programs, and stolen by the host over time.</summary>
 internal static class MachinePanel
 {
     /// <summary>Builds the panel. Returns no panel if the run has no CPU samples.</summary>
-    public static IEnumerable<Panel> Of(Findings findings, TimeFrame frame)
+    public static IEnumerable<Panel> Of(RunAnalysis analysis, TimeFrame frame)
     {
-        double Seconds(CpuRow row) => findings.Clock.Seconds(row.TNs - (row.WindowNs / 2));
-        CpuRow[] rows = [.. findings.Run.Cpu.Where(row => Seconds(row) >= frame.X.Min && Seconds(row) <= frame.X.Max)];
+        double Seconds(CpuRow row) => analysis.Clock.Seconds(row.TNs - (row.WindowNs / 2));
+        CpuRow[] rows = [.. analysis.Run.Cpu.Where(row => Seconds(row) >= frame.X.Min && Seconds(row) <= frame.X.Max)];
         LineMark Line(string name, Tone tone, Func<CpuRow, double?> cpus) =>
             new([.. rows.Select(Seconds)], [.. rows.Select(row => cpus(row) ?? double.NaN)], tone) { Name = name };
         LineMark[] lines =
@@ -27,7 +27,7 @@ internal static class MachinePanel
         }
 
         double all = rows.Max(row => row.Cpus);
-        LegendEntry[] shading = findings.Disturbed.Count == 0 ? [] : [TimeFrame.Disturbed];
+        LegendEntry[] shading = analysis.Disturbed.Count == 0 ? [] : [TimeFrame.Disturbed];
         yield return new Panel
         {
             Title = "Machine CPU usage" + (rows.All(row => row.OtherCpus is null) ? " (other programs not measured)" : ""),

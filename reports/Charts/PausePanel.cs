@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Charts pauses in the harness, which may explain spikes in the latency panel above.</summary>
 internal static class PausePanel
@@ -10,10 +10,10 @@ internal static class PausePanel
     private const string Name = "send delay";
 
     /// <summary>Builds the panel. Returns no panel if the run had no pauses.</summary>
-    public static IEnumerable<Panel> Of(Findings findings, TimeFrame frame)
+    public static IEnumerable<Panel> Of(RunAnalysis analysis, TimeFrame frame)
     {
-        PauseRow[] rows = [.. findings.Run.Pauses.Where(row =>
-            findings.Clock.Seconds(row.TNs) >= frame.X.Min && findings.Clock.Seconds(row.TNs) < frame.X.Max)];
+        PauseRow[] rows = [.. analysis.Run.Pauses.Where(row =>
+            analysis.Clock.Seconds(row.TNs) >= frame.X.Min && analysis.Clock.Seconds(row.TNs) < frame.X.Max)];
         if (rows.Length == 0)
         {
             yield break;
@@ -24,7 +24,7 @@ internal static class PausePanel
         List<Mark> marks = [.. frame.Background()];
         foreach (IGrouping<long, PauseRow> bar in rows.GroupBy(row => row.TNs / barNanos))
         {
-            double x = findings.Clock.Seconds(bar.Key * barNanos);
+            double x = analysis.Clock.Seconds(bar.Key * barNanos);
             double millis = bar.Max(row => row.LongestNs) / 1e6;
             marks.Add(new BoxMark(x, x + (barNanos / 1e9), 0, millis, Tone.Ink) { Name = Name, Value = millis });
         }

@@ -1,6 +1,6 @@
 using System.Drawing;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Moves the labels of points to where they cover no line and no other label.</summary>
 internal static class PointLabels

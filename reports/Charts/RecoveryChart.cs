@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Draws load, goodput and latency over time, and marks each recovery.</summary>
 internal static class RecoveryChart
@@ -8,18 +8,18 @@ internal static class RecoveryChart
     private static readonly LegendEntry Recovering = new("recovering", Tone.Purple, LegendShape.Band);
 
     /// <summary>Returns nothing if the load has no spike.</summary>
-    public static IEnumerable<Chart> Build(Findings findings)
+    public static IEnumerable<Chart> Build(RunAnalysis analysis)
     {
-        if (findings.Run.Summary.Spikes is not [_, ..] || !findings.Run.Manifest.Load.HasStages)
+        if (analysis.Run.Summary.Spikes is not [_, ..] || !analysis.Run.Manifest.Load.HasStages)
         {
             yield break;
         }
 
-        TimeFrame frame = new(findings);
-        Mark[] bands = [.. findings.Run.Summary.Recoveries.SelectMany(each => Band(each, findings.Clock))];
-        TextMark label = Label(RecoveryMetrics.Worst(findings.Run.Summary.Recoveries)!, findings.Clock, frame.X);
-        Panel load = StageCharts.Load(findings, frame).Single();
-        Panel latency = TimelineChart.Latency(frame, findings);
+        TimeFrame frame = new(analysis);
+        Mark[] bands = [.. analysis.Run.Summary.Recoveries.SelectMany(each => Band(each, analysis.Clock))];
+        TextMark label = Label(RecoveryMetrics.Worst(analysis.Run.Summary.Recoveries)!, analysis.Clock, frame.X);
+        Panel load = StageCharts.Load(analysis, frame).Single();
+        Panel latency = TimelineChart.Latency(frame, analysis);
         Panel[] panels =
         [
             load with
@@ -30,8 +30,8 @@ internal static class RecoveryChart
             },
             latency with { Height = 100, Marks = [.. bands, .. latency.Marks] },
         ];
-        string title = "Time to recover: " + StageFigures.RecoveryOrBound(findings);
-        yield return new Chart("recovery", title, RunWords.Line(findings.Run.Manifest), panels)
+        string title = "Time to recover: " + StageFigures.RecoveryOrBound(analysis);
+        yield return new Chart("recovery", title, RunWords.Line(analysis.Run.Manifest), panels)
         {
             OmitsTitleOnPage = true,
         };
@@ -57,7 +57,7 @@ internal static class RecoveryChart
         {
             { State: RecoveryState.Unnoticed } => "nothing to recover from",
             { TookNs: not null, MayBeLonger: true } => "recovered",
-            { TookNs: not null } => $"recovered {FaultSentences.WithinWindow(recovery.TookNs)}",
+            { TookNs: not null } => $"recovered {Units.WithinWindow(recovery.TookNs)}",
             { HasFailed: true } => "not recovered",
             _ => "recovery not known",
         };

@@ -1,6 +1,7 @@
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>CPU, memory, network, disk and stored bytes of each node over time.</summary>
 internal static class ResourcesChart
@@ -22,28 +23,28 @@ internal static class ResourcesChart
     /// <summary>The legend label for the sum over all nodes.</summary>
     private const string All = "all";
 
-    public static Chart Build(Findings findings)
+    public static Chart Build(RunAnalysis analysis)
     {
-        TimeFrame frame = new(findings);
-        IReadOnlyList<NodeSamples> nodes = Group(findings, frame);
+        TimeFrame frame = new(analysis);
+        IReadOnlyList<NodeSamples> nodes = Group(analysis, frame);
         Panel lane = frame.Lane() with { Legend =
             [.. nodes.Select((n, i) => new LegendEntry(n.Node, Palette.Of(i))),
                 new LegendEntry(All, Tone.Muted)] };
-        bool isRebuilt = findings.Run.Summary.Rebuilds.Count > 0;
+        bool isRebuilt = analysis.Run.Summary.Rebuilds.Count > 0;
         Panel[] panels = [.. NodeMetric.All.Where(f => f.Panel is not null && (isRebuilt || !f.IsOfRebuilds))
-            .Where(f => f.Source == MetricSource.Host || !findings.Run.Manifest.SystemFacts.HidesStored)
+            .Where(f => f.Source == MetricSource.Host || !analysis.Run.Manifest.SystemFacts.HidesStored)
             .Select(f => Over(f, frame, nodes))];
 
         // Omit metrics that no node reported, such as ones added in a later release, unless all panels are empty.
         Panel[] known = [.. panels.Where(p => p.Empty is null)];
         panels = [lane, .. frame.WithFaultNames(known.Length > 0 ? known : panels)];
         return new Chart(
-            "resources", Finding(findings, nodes), RunWords.Line(findings.Run.Manifest), panels);
+            "resources", Finding(analysis, nodes), RunWords.Line(analysis.Run.Manifest), panels);
     }
 
-    private static string Finding(Findings findings, IReadOnlyList<NodeSamples> nodes)
+    private static string Finding(RunAnalysis analysis, IReadOnlyList<NodeSamples> nodes)
     {
-        ByteMetrics bytes = findings.Run.Summary.Bytes;
+        ByteMetrics bytes = analysis.Run.Summary.Bytes;
         long? memory = nodes.SelectMany(n => n.Rows).Max(r => r.Row.WorkingSetBytes ?? r.Row.RssBytes);
         List<string> parts = [];
         if (bytes.CpuMicrosPerOperation is double cpu)
@@ -56,7 +57,7 @@ internal static class ResourcesChart
             parts.Add($"largest working set {Units.Bytes(largest)}");
         }
 
-        if (NodeMetric.Rss.Over(findings.Run.Summary.Nodes) is double resident)
+        if (NodeMetric.Rss.Over(analysis.Run.Summary.Nodes) is double resident)
         {
             parts.Add($"{NodeMetric.Rss.Header} {Units.Bytes(resident)} (resident, with mapped files)");
         }
@@ -64,14 +65,14 @@ internal static class ResourcesChart
         return parts.Count == 0 ? "Node resource usage" : string.Join(", ", parts);
     }
 
-    private static IReadOnlyList<NodeSamples> Group(Findings findings, TimeFrame frame) =>
+    private static IReadOnlyList<NodeSamples> Group(RunAnalysis analysis, TimeFrame frame) =>
     [
-        .. findings.Run.Nodes.GroupBy(n => NodeNames.Of(findings.Run, n.Node))
+        .. analysis.Run.Nodes.GroupBy(n => NodeNames.Of(analysis.Run, n.Node))
             .OrderBy(g => g.Key, StringComparer.Ordinal)
             .Select(g => new NodeSamples(
                 g.Key,
                 [
-                    .. g.OrderBy(r => r.TNs).Select(r => (findings.Clock.Seconds(r.TNs), r))
+                    .. g.OrderBy(r => r.TNs).Select(r => (analysis.Clock.Seconds(r.TNs), r))
                         .Where(r => r.Item1 >= frame.X.Min && r.Item1 <= frame.X.Max + LastSampleLagSeconds),
                 ])),
     ];

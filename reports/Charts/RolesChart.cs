@@ -1,7 +1,8 @@
 using Testbed.Operations;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Draws a band for each node, which shows its role over time.</summary>
 internal static class RolesChart
@@ -30,21 +31,21 @@ internal static class RolesChart
     private static readonly Fill AppPartlyDown = new("partly down", Tone.Blue, 0.2);
 
     /// <summary>Returns the first chart of a series of failovers. Other runs have the bands in the timeline.</summary>
-    public static IEnumerable<Chart> Build(Findings findings)
+    public static IEnumerable<Chart> Build(RunAnalysis analysis)
     {
         // A split brain may begin only when the load has ended.
-        TimeFrame frame = new(findings);
-        long? lastSplit = findings.Run.Summary.SplitBrains?
+        TimeFrame frame = new(analysis);
+        long? lastSplit = analysis.Run.Summary.SplitBrains?
             .Max(split => (long?)Math.Min(split.EndNs, split.StartNs + SplitShownNanos));
-        double until = findings.Clock.Seconds(lastSplit ?? 0);
+        double until = analysis.Clock.Seconds(lastSplit ?? 0);
         if (until > frame.X.Max)
         {
-            frame = new TimeFrame(findings, until);
+            frame = new TimeFrame(analysis, until);
         }
 
-        if (findings.Series is not null && Bands(findings, frame) is { } bands)
+        if (analysis.Series is not null && Bands(analysis, frame) is { } bands)
         {
-            Panel writes = TimelineChart.Goodput(frame, findings, findings.Writes, "writes", Tone.Orange);
+            Panel writes = TimelineChart.Goodput(frame, analysis, analysis.Writes, "writes", Tone.Orange);
             yield return new Chart(
                 "roles", "Who was the primary", "As each node answered the probes",
                 [bands, .. frame.WithFaultNames([writes with { Height = 90 }])]) { OmitsTitleOnPage = true };
@@ -52,9 +53,9 @@ internal static class RolesChart
     }
 
     /// <summary>Returns null unless something happened to one of several nodes' roles, or to an application.</summary>
-    public static Panel? Bands(Findings findings, TimeFrame frame)
+    public static Panel? Bands(RunAnalysis analysis, TimeFrame frame)
     {
-        RunData run = findings.Run;
+        RunData run = analysis.Run;
         RoleTimeline roles = run.Roles();
         bool hasNews = run.Summary.Failovers is not null || run.Summary.SplitBrains is not null || roles.Changes > 0;
         bool showsRoles = hasNews && roles.HasPrimary && roles.Nodes.Count > 1;
@@ -69,18 +70,18 @@ internal static class RolesChart
         foreach (string node in showsRoles ? roles.Nodes : [])
         {
             string name = NodeNames.Short(run, node);
-            bands.AddRange(BandsOf(node, roles, findings, -ticks.Count)
+            bands.AddRange(BandsOf(node, roles, analysis, -ticks.Count)
                 .Select(band => doNamesFit ? band : band with { Label = $"{name}: {band.Label}" }));
             ticks.Add(new Tick(-ticks.Count, doNamesFit ? name : node));
         }
 
         List<Mark> labels = [];
-        List<Outage> outages = [.. findings.Outages.Where(outage => outage.WriteNs > 0)];
+        List<Outage> outages = [.. analysis.Outages.Where(outage => outage.WriteNs > 0)];
         if (outages.Count > 0)
         {
             bands.AddRange(outages.Select(outage =>
                 new Band(-ticks.Count, new Period(outage.StartNs, outage.EndNs), WritesDown, Label: "")));
-            labels.AddRange(OutageLabels(outages, findings, -ticks.Count, frame.X));
+            labels.AddRange(OutageLabels(outages, analysis, -ticks.Count, frame.X));
             ticks.Add(new Tick(-ticks.Count, "outages"));
         }
 
@@ -95,7 +96,7 @@ internal static class RolesChart
         {
             bands.AddRange(app.Recoveries.SelectMany(each => each.Outages).Select(outage => new Band(
                 -ticks.Count, new Period(outage.StartNs, outage.EndNs), outage.IsPartial ? AppPartlyDown : AppDown, "")));
-            labels.AddRange(AppLabels(app, findings.Clock, -ticks.Count, frame.X));
+            labels.AddRange(AppLabels(app, analysis.Clock, -ticks.Count, frame.X));
             ticks.Add(new Tick(-ticks.Count, "app"));
         }
 
@@ -106,9 +107,9 @@ internal static class RolesChart
             ticks.Add(new Tick(-ticks.Count, "app lost"));
         }
 
-        bands.RemoveAll(band => findings.Clock.Seconds(band.Time.Until) < frame.X.Min
-            || findings.Clock.Seconds(band.Time.From) > frame.X.Max);
-        IEnumerable<Mark> marks = bands.SelectMany(band => Draw(band, findings.Clock, frame.X));
+        bands.RemoveAll(band => analysis.Clock.Seconds(band.Time.Until) < frame.X.Min
+            || analysis.Clock.Seconds(band.Time.From) > frame.X.Max);
+        IEnumerable<Mark> marks = bands.SelectMany(band => Draw(band, analysis.Clock, frame.X));
         IEnumerable<Fill> fills = bands.Select(band => band.Fill).Distinct();
         return new Panel
         {
@@ -131,17 +132,17 @@ internal static class RolesChart
         .ConvertAll(period => period with { Until = period.Until - LossGapNanos });
 
     /// <summary>An outage is often too short for its label, which therefore may reach until the next one.</summary>
-    private static IEnumerable<Mark> OutageLabels(List<Outage> outages, Findings findings, int row, Axis x)
+    private static IEnumerable<Mark> OutageLabels(List<Outage> outages, RunAnalysis analysis, int row, Axis x)
     {
         // In a series only each failover's longest outage has a label, so that a brief one cannot crowd it out.
-        List<(Outage Outage, string Text)> labelled = findings.Series is null
+        List<(Outage Outage, string Text)> labelled = analysis.Series is null
             ? [.. outages.Select(outage => (outage, OutageText.Qualified(outage.WriteNs, outage)))]
-            : [.. findings.Failovers.Where(each => each.WriteOutages.Count > 0)
-                .Select(each => (each.WriteOutages[0], IncidentText.Label(each, findings)))];
+            : [.. analysis.Failovers.Where(each => each.WriteOutages.Count > 0)
+                .Select(each => (each.WriteOutages[0], IncidentText.Label(each, analysis)))];
         foreach ((int i, (Outage outage, string text)) in labelled.Index())
         {
-            double start = Math.Max(x.Min, findings.Clock.Seconds(outage.StartNs));
-            double until = i + 1 < labelled.Count ? findings.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
+            double start = Math.Max(x.Min, analysis.Clock.Seconds(outage.StartNs));
+            double until = i + 1 < labelled.Count ? analysis.Clock.Seconds(labelled[i + 1].Outage.StartNs) : x.Max;
             if (until - start >= MinLabelledShare * (x.Max - x.Min))
             {
                 yield return new TextMark(start, row, text, Tone.Ink, Anchor.Left)
@@ -170,12 +171,12 @@ internal static class RolesChart
     }
 
     /// <summary>A role lasts until a probe finds another. A split brain replaces a part of the band.</summary>
-    private static List<Band> BandsOf(string node, RoleTimeline roles, Findings findings, int row)
+    private static List<Band> BandsOf(string node, RoleTimeline roles, RunAnalysis analysis, int row)
     {
-        List<Period> splits = Period.Union((findings.Run.Summary.SplitBrains ?? [])
+        List<Period> splits = Period.Union((analysis.Run.Summary.SplitBrains ?? [])
             .Where(split => split.Nodes.Contains(node)).Select(split => new Period(split.StartNs, split.EndNs)));
         IReadOnlyList<RoleSpan> spans = roles.Of(node);
-        Fill rival = findings.Run.Summary.HasSplitBrain ? Rival : HarmlessRival;
+        Fill rival = analysis.Run.Summary.HasSplitBrain ? Rival : HarmlessRival;
         List<Band> bands = [];
         foreach ((int i, RoleSpan span) in spans.Index())
         {

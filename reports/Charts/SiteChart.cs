@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Draws the latency of each operation beside the round trips, and the traffic between sites.</summary>
 internal static class SiteChart
@@ -9,20 +9,20 @@ internal static class SiteChart
 
     private static readonly LegendEntry RoundTrips = new("multiples of the longest round trip", Tone.Muted, LegendShape.Dashed);
 
-    public static Chart Build(Findings findings)
+    public static Chart Build(RunAnalysis analysis)
     {
-        NetworkMetrics network = findings.Run.Summary.Network!;
-        Panel[] panels = [Latency(findings, network), Traffic(findings.Run.Summary, network)];
-        return new Chart("sites", NetworkText.Cost(findings), RunWords.Line(findings.Run.Manifest), panels, Columns: 2)
+        NetworkMetrics network = analysis.Run.Summary.Network!;
+        Panel[] panels = [Latency(analysis, network), Traffic(analysis.Run.Summary, network)];
+        return new Chart("sites", NetworkText.Cost(analysis), RunWords.Line(analysis.Run.Manifest), panels, Columns: 2)
         {
             OmitsTitleOnPage = true,
         };
     }
 
-    private static Panel Latency(Findings findings, NetworkMetrics network)
+    private static Panel Latency(RunAnalysis analysis, NetworkMetrics network)
     {
         List<(string Label, double? Millis, Tone Tone)> bars = [];
-        foreach (OperationSummary operation in findings.Total)
+        foreach (OperationSummary operation in analysis.Total)
         {
             string name = OperationWords.Plural(operation.Operation);
             bars.Add(($"{name}: p50", Units.Finite(LatencyPoint.P50.Of(operation)) / 1e3, Tone.Blue));

@@ -1,7 +1,8 @@
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Draws the rate of a load with stages, and for a ramp, goodput and latency over that rate.</summary>
 internal static class StageCharts
@@ -16,9 +17,9 @@ internal static class StageCharts
     private static readonly LegendEntry P99 = new("p99", Tone.Orange);
 
     /// <summary>Returns the timeline's panel of the offered rate, or nothing if the load has no stages.</summary>
-    public static IEnumerable<Panel> Load(Findings findings, TimeFrame frame)
+    public static IEnumerable<Panel> Load(RunAnalysis analysis, TimeFrame frame)
     {
-        if (findings.Run.Manifest.Load.Stages is not { } stages)
+        if (analysis.Run.Manifest.Load.Stages is not { } stages)
         {
             yield break;
         }
@@ -32,17 +33,17 @@ internal static class StageCharts
             planned.Add((start, stage.ToPerSecond));
         }
 
-        WindowSeries all = WindowSeries.Of(findings.Run, findings.Clock, _ => true);
+        WindowSeries all = WindowSeries.Of(analysis.Run, analysis.Clock, _ => true);
         double[] good = TimelineChart.MovingMean(all.DeliveredPerSecond, new int[all.Seconds.Length]);
         List<(LegendEntry Entry, List<(double X, double Y)> Points)> lines =
             [(Offered, planned), (Goodput, [.. all.Seconds.Zip(good)])];
-        if (findings.Total.Any(each => each.Retries + each.Unsent > 0))
+        if (analysis.Total.Any(each => each.Retries + each.Unsent > 0))
         {
             lines.Add((Attempts,
             [
-                .. from step in new StageSteps(findings.Run.Summary).All
+                .. from step in new StageSteps(analysis.Run.Summary).All
                    from nanos in new[] { step.StartNs, step.EndNs }
-                   select (findings.Clock.Seconds(nanos), step.AttemptsPerSecond),
+                   select (analysis.Clock.Seconds(nanos), step.AttemptsPerSecond),
             ]));
         }
 
@@ -57,10 +58,10 @@ internal static class StageCharts
     }
 
     /// <summary>Returns the chart of the steps up to the highest rate, if they can show a capacity.</summary>
-    public static IEnumerable<Chart> Ramp(Findings findings)
+    public static IEnumerable<Chart> Ramp(RunAnalysis analysis)
     {
-        StageSteps steps = new(findings.Run.Summary);
-        if (!steps.HasRamp && findings.Question != RunQuestion.Capacity)
+        StageSteps steps = new(analysis.Run.Summary);
+        if (!steps.HasRamp && analysis.Question != RunQuestion.Capacity)
         {
             yield break;
         }
@@ -71,13 +72,13 @@ internal static class StageCharts
         Axis rate = AxisScales.FromZero("offered per second", Math.Max(1, shown.Max(step => step.PlannedPerSecond)));
         Panel goodput = Throughput(shown, rate);
         Panel latency = Latency(shown, rate);
-        if (StageFigures.CapacityOf(findings) is double capacity)
+        if (StageFigures.CapacityOf(analysis) is double capacity)
         {
             goodput = WithCapacity(goodput, capacity);
             latency = WithCapacity(latency, capacity);
         }
 
-        string subtitle = RunWords.Line(findings.Run.Manifest);
+        string subtitle = RunWords.Line(analysis.Run.Manifest);
         yield return new Chart("ramp", StageText.Limit(steps)!, subtitle, [goodput, latency], Columns: 2)
         {
             OmitsTitleOnPage = true,

@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>The shape of a dot, which distinguishes series without colour.</summary>
 internal enum Symbol

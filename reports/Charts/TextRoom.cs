@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Estimates the room for a label in CSS pixels, using conservative sans-serif character widths.</summary>
 internal static class TextRoom

@@ -1,8 +1,9 @@
 using System.Globalization;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>The time axis, fault shading and phase boundaries shared by all timeline panels.</summary>
 internal sealed class TimeFrame
@@ -30,28 +31,28 @@ internal sealed class TimeFrame
     /// <summary>The maximum length of a combined fault label, in characters.</summary>
     private const int MaxNames = 34;
 
-    private readonly Findings findings;
+    private readonly RunAnalysis analysis;
 
     /// <summary>Creates a frame that spans the run's phases, or its windows if it has no phases.</summary>
-    public TimeFrame(Findings findings, double? until = null)
+    public TimeFrame(RunAnalysis analysis, double? until = null)
     {
-        this.findings = findings;
-        ReportPhase[] shown = [.. findings.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name))];
-        double start = shown.Length == 0 ? First(findings) : shown.Min(p => p.Start);
-        double end = shown.Length == 0 ? Last(findings) : shown.Max(p => p.End);
+        this.analysis = analysis;
+        ReportPhase[] shown = [.. analysis.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name))];
+        double start = shown.Length == 0 ? First(analysis) : shown.Min(p => p.Start);
+        double end = shown.Length == 0 ? Last(analysis) : shown.Max(p => p.End);
         // Clip a long warm-up so that it does not squeeze the measurement period.
         double from = Math.Max(start, -0.25 * Math.Max(end, 1));
-        from = Math.Min(from, findings.Outages.Select(o => findings.Clock.Seconds(o.StartNs)).FirstOrDefault(from));
+        from = Math.Min(from, analysis.Outages.Select(o => analysis.Clock.Seconds(o.StartNs)).FirstOrDefault(from));
         X = AxisScales.Linear("seconds since measurement began", from, Math.Max(until ?? end, from + 1), 12) with
         {
-            Reading = Reading.Time, ZeroUtc = ZeroUtc(findings),
+            Reading = Reading.Time, ZeroUtc = ZeroUtc(analysis),
         };
     }
 
     public Axis X { get; }
 
     /// <summary>Shades the intervals in which the machine was disturbed, between two heights.</summary>
-    public IEnumerable<Mark> Disturbances(double bottom, double top) => findings.Disturbed.Select(span =>
+    public IEnumerable<Mark> Disturbances(double bottom, double top) => analysis.Disturbed.Select(span =>
         new BoxMark(span.Start, span.End, bottom, top, Disturbed.Tone) { Opacity = 0.2, Name = Disturbed.Label });
 
     /// <summary>Returns the marks drawn behind the data: fault shading and phase boundaries.</summary>
@@ -62,11 +63,11 @@ internal sealed class TimeFrame
         {
             marks.Add(new BoxMark(start, end, double.NegativeInfinity, double.PositiveInfinity, Tone.Vermilion)
             {
-                Opacity = 0.09, Name = findings.Faults.Count > MaxApart ? "faults" : null,
+                Opacity = 0.09, Name = analysis.Faults.Count > MaxApart ? "faults" : null,
             });
         }
 
-        if (findings.Clock.Phases.Count <= MaxRuledPhases)
+        if (analysis.Clock.Phases.Count <= MaxRuledPhases)
         {
             marks.AddRange(Periods().Where(p => p.Start > X.Min)
                 .Select(phase => new RuleMark(false, phase.Start, Tone.Muted) { Dashed = false, Opacity = 0.5 }));
@@ -90,7 +91,7 @@ internal sealed class TimeFrame
     /// <summary>Builds a panel with rows for the phases, faults, missed plans and disturbances.</summary>
     public Panel Lane()
     {
-        FaultSpan[] faults = [.. findings.Faults.Take(MaxFaultRows)];
+        FaultSpan[] faults = [.. analysis.Faults.Take(MaxFaultRows)];
         int rows = 1;
         List<LegendEntry> legend = [];
         List<Mark> marks = [.. Background().OfType<RuleMark>()];
@@ -106,33 +107,33 @@ internal sealed class TimeFrame
         foreach (FaultSpan fault in faults)
         {
             AddRow(Applied, fault.Start, fault.End, ChartNames.FaultLabel(fault));
-            if (findings.Run.Summary.Faults.FirstOrDefault(f => f.Id == fault.Id)?.Deviation is { } deviation)
+            if (analysis.Run.Summary.Faults.FirstOrDefault(f => f.Id == fault.Id)?.Deviation is { } deviation)
             {
-                double from = findings.Clock.Seconds(deviation.PlannedAtNs);
+                double from = analysis.Clock.Seconds(deviation.PlannedAtNs);
                 double until = from + (deviation.PlannedForNs / 1e9) ?? fault.End;
-                AddRow(Planned, from, until, FaultSentences.Planned(deviation, findings.Clock));
+                AddRow(Planned, from, until, FaultSentences.Planned(deviation, analysis.Clock));
             }
         }
 
-        if (findings.Outages.Count > 0)
+        if (analysis.Outages.Count > 0)
         {
-            marks.AddRange(findings.Outages.OrderByDescending(outage => outage.LengthNs).Take(MaxOutageBars)
+            marks.AddRange(analysis.Outages.OrderByDescending(outage => outage.LengthNs).Take(MaxOutageBars)
                 .SelectMany(outage => Bar(outage, -rows)));
-            legend.Add(findings.Stalls.Count == 0 ? Unserved : Unserved with { Label = "outage or stall" });
+            legend.Add(analysis.Stalls.Count == 0 ? Unserved : Unserved with { Label = "outage or stall" });
             rows++;
         }
 
-        if (findings.Disturbed.Count > 0)
+        if (analysis.Disturbed.Count > 0)
         {
             marks.AddRange(Disturbances(-rows - 0.2, -rows + 0.2));
             legend.Add(Disturbed);
             rows++;
         }
 
-        int hidden = findings.Faults.Count - faults.Length;
+        int hidden = analysis.Faults.Count - faults.Length;
         return new Panel
         {
-            Title = hidden > 0 ? $"Phases and faults (first {faults.Length} of {findings.Faults.Count})"
+            Title = hidden > 0 ? $"Phases and faults (first {faults.Length} of {analysis.Faults.Count})"
                 : "Phases and faults",
             X = X,
             Y = new Axis("", 0.5 - rows, 0.5, []) { Grid = false },
@@ -153,9 +154,9 @@ internal sealed class TimeFrame
     /// <summary>Returns the phases to label. A load with stages is not steady, so they replace that phase.</summary>
     private IEnumerable<ReportPhase> Periods()
     {
-        foreach (ReportPhase phase in findings.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name)))
+        foreach (ReportPhase phase in analysis.Clock.Phases.Where(p => PhaseNames.IsShown(p.Name)))
         {
-            if (phase.Name != PhaseNames.Steady || findings.Run.Manifest.Load.Stages is not { } stages)
+            if (phase.Name != PhaseNames.Steady || analysis.Run.Manifest.Load.Stages is not { } stages)
             {
                 yield return phase;
                 continue;
@@ -177,8 +178,8 @@ internal sealed class TimeFrame
 
     private IEnumerable<Mark> Bar(Outage outage, int row)
     {
-        double start = findings.Clock.Seconds(outage.StartNs);
-        double end = Math.Max(findings.Clock.Seconds(outage.EndNs), start + (2 * (X.Max - X.Min) / Chart.Width));
+        double start = analysis.Clock.Seconds(outage.StartNs);
+        double end = Math.Max(analysis.Clock.Seconds(outage.EndNs), start + (2 * (X.Max - X.Min) / Chart.Width));
         yield return new BoxMark(start, end, row - 0.38, row + 0.38, Unserved.Tone) { Opacity = 0.4 };
         yield return new TextMark(start, row, Units.Nanos(outage.LengthNs), Tone.Ink, Anchor.Left)
         {
@@ -193,9 +194,9 @@ internal sealed class TimeFrame
     {
         double pixel = (X.Max - X.Min) / Chart.Width;
         List<(double Start, double End)> spans = [];
-        foreach (FaultSpan fault in findings.Faults)
+        foreach (FaultSpan fault in analysis.Faults)
         {
-            if (findings.Faults.Count > MaxApart && spans.Count > 0 && fault.Start < spans[^1].End + pixel)
+            if (analysis.Faults.Count > MaxApart && spans.Count > 0 && fault.Start < spans[^1].End + pixel)
             {
                 spans[^1] = (spans[^1].Start, Math.Max(spans[^1].End, fault.End));
             }
@@ -215,7 +216,7 @@ internal sealed class TimeFrame
     private IEnumerable<TextMark> Names()
     {
         List<(FaultSpan First, string Names, int More)> labels = [];
-        foreach (FaultSpan fault in findings.Faults.Where(f => f.End > X.Min && f.Start < X.Max))
+        foreach (FaultSpan fault in analysis.Faults.Where(f => f.End > X.Min && f.Start < X.Max))
         {
             string name = ChartNames.FaultName(fault);
             if (labels.Count == 0 || fault.Start > labels[^1].First.Start + Seconds(Text(labels[^1]) + "  "))
@@ -246,27 +247,27 @@ internal sealed class TimeFrame
         (TextRoom.Length(text) + 6) * (X.Max - X.Min) / (Chart.Width - 100);
 
     /// <summary>Returns the time of day at which the measurement began, or null if the run's clock has gaps.</summary>
-    private static DateTimeOffset? ZeroUtc(Findings findings)
+    private static DateTimeOffset? ZeroUtc(RunAnalysis analysis)
     {
-        if (findings.Run.Summary.Slices is not null)
+        if (analysis.Run.Summary.Slices is not null)
         {
             return null;
         }
 
         // An outage has the exact time. The manifest's is that of the run's directory, a few milliseconds earlier.
-        if (findings.Outages is [var outage, ..] && outage.StartUtc > DateTime.UnixEpoch)
+        if (analysis.Outages is [var outage, ..] && outage.StartUtc > DateTime.UnixEpoch)
         {
             DateTimeOffset start = DateTime.SpecifyKind(outage.StartUtc, DateTimeKind.Utc);
-            return start.AddSeconds(-findings.Clock.Seconds(outage.StartNs));
+            return start.AddSeconds(-analysis.Clock.Seconds(outage.StartNs));
         }
 
-        return DateTimeOffset.TryParse(findings.Run.Manifest.StartedUtc, CultureInfo.InvariantCulture, out var started)
-            ? started.AddSeconds(findings.Clock.OriginSeconds) : null;
+        return DateTimeOffset.TryParse(analysis.Run.Manifest.StartedUtc, CultureInfo.InvariantCulture, out var started)
+            ? started.AddSeconds(analysis.Clock.OriginSeconds) : null;
     }
 
-    private static double First(Findings findings) =>
-        findings.Reads.Seconds.Concat(findings.Writes.Seconds).DefaultIfEmpty(0).Min();
+    private static double First(RunAnalysis analysis) =>
+        analysis.Reads.Seconds.Concat(analysis.Writes.Seconds).DefaultIfEmpty(0).Min();
 
-    private static double Last(Findings findings) =>
-        findings.Reads.Seconds.Concat(findings.Writes.Seconds).DefaultIfEmpty(1).Max() + 0.1;
+    private static double Last(RunAnalysis analysis) =>
+        analysis.Reads.Seconds.Concat(analysis.Writes.Seconds).DefaultIfEmpty(1).Max() + 0.1;
 }

@@ -1,6 +1,8 @@
+using Testbed.Reports.Hunts;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>
 /// Goodput, latency and failures over time in 100 ms windows, with faults, phases and the fault budget.
@@ -24,102 +26,102 @@ internal static class TimelineChart
     private static readonly LegendEntry Unknown = new("unknown", Tone.Purple, LegendShape.Box);
     private static readonly LegendEntry Shed = new("shed", Tone.Sky, LegendShape.Box);
 
-    public static Chart Build(Findings findings)
+    public static Chart Build(RunAnalysis analysis)
     {
-        TimeFrame frame = new(findings);
-        List<Panel> panels = [.. AnomalyCharts.Panels(findings, frame)];
-        if (BudgetPanel.Of(findings, frame) is { } budget)
+        TimeFrame frame = new(analysis);
+        List<Panel> panels = [.. AnomalyCharts.Panels(analysis, frame)];
+        if (BudgetPanel.Of(analysis, frame) is { } budget)
         {
             panels.Add(budget);
         }
 
-        panels.AddRange(StageCharts.Load(findings, frame));
-        if (findings.Series is null && RolesChart.Bands(findings, frame) is { } roles)
+        panels.AddRange(StageCharts.Load(analysis, frame));
+        if (analysis.Series is null && RolesChart.Bands(analysis, frame) is { } roles)
         {
             panels.Add(roles);
         }
 
-        panels.Add(UnlessFlat(Goodput(frame, findings, findings.Reads, "reads", Tone.Blue), findings.Reads, findings));
-        panels.Add(UnlessFlat(Goodput(frame, findings, findings.Writes, "writes", Tone.Orange), findings.Writes, findings));
-        if (findings.Run.Summary.KeyAvailability is { } keys)
+        panels.Add(UnlessFlat(Goodput(frame, analysis, analysis.Reads, "reads", Tone.Blue), analysis.Reads, analysis));
+        panels.Add(UnlessFlat(Goodput(frame, analysis, analysis.Writes, "writes", Tone.Orange), analysis.Writes, analysis));
+        if (analysis.Run.Summary.KeyAvailability is { } keys)
         {
-            panels.Add(KeySharePanel.Of(keys, findings.Clock, frame));
+            panels.Add(KeySharePanel.Of(keys, analysis.Clock, frame));
         }
 
-        if (findings.Run.Summary.Cache is { } cache)
+        if (analysis.Run.Summary.Cache is { } cache)
         {
-            panels.Add(HitRatioPanel.Of(cache, findings, frame));
+            panels.Add(HitRatioPanel.Of(cache, analysis, frame));
         }
 
-        bool isLatencyFirst = findings.Question == RunQuestion.Faults;
-        Panel latency = Latency(frame, findings);
+        bool isLatencyFirst = analysis.Question == RunQuestion.Faults;
+        Panel latency = Latency(frame, analysis);
         panels.AddRange(isLatencyFirst ? [] : [latency]);
-        panels.AddRange(PausePanel.Of(findings, frame));
-        panels.AddRange(MachinePanel.Of(findings, frame));
-        panels.Add(Failures(frame, findings));
+        panels.AddRange(PausePanel.Of(analysis, frame));
+        panels.AddRange(MachinePanel.Of(analysis, frame));
+        panels.Add(Failures(frame, analysis));
 
         // A panel with its own copy of the axis gets its own time labels, which the first screen needs.
         Panel[] all = isLatencyFirst
             ? [.. frame.WithFaultNames([latency with { X = frame.X with { } }]), frame.Lane(), .. panels]
             : [frame.Lane(), .. frame.WithFaultNames(panels)];
         return new Chart(
-            "timeline", Finding(findings), RunWords.Line(findings.Run.Manifest),
+            "timeline", Finding(analysis), RunWords.Line(analysis.Run.Manifest),
             [.. all.Select(panel => panel.Empty is null ? panel : panel with { Height = EmptyHeight })]);
     }
 
     /// <summary>Replaces a goodput that is 100 % of the offered load in every window with a sentence.</summary>
-    private static Panel UnlessFlat(Panel goodput, WindowSeries series, Findings findings)
+    private static Panel UnlessFlat(Panel goodput, WindowSeries series, RunAnalysis analysis)
     {
-        bool isFlat = !series.IsEmpty && GoodputScale.For(findings).IsShare
+        bool isFlat = !series.IsEmpty && GoodputScale.For(analysis).IsShare
             && series.Delivered.SequenceEqual(series.All);
         return isFlat ? goodput with { Empty = "100 % of the offered load throughout", Legend = [] } : goodput;
     }
 
-    public static string Finding(Findings findings)
+    public static string Finding(RunAnalysis analysis)
     {
-        if (findings.Total.Count == 0)
+        if (analysis.Total.Count == 0)
         {
             return "No operation was measured";
         }
 
-        string rate = Rate(findings)
-            + (findings.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
-        string disturbed = findings.Disturbed.Count == 0 ? ""
-            : $"; the machine was disturbed for {Units.Seconds(findings.Disturbed.Sum(span => span.End - span.Start))}";
-        bool hasLoss = findings.LostWrites > 0 || findings.PossiblyLostWrites > 0;
-        string lost = hasLoss ? $"; lost writes: {LossText.Count(findings)}" : "";
-        if (findings.Deepest is not DownSpan down)
+        string rate = Rate(analysis)
+            + (analysis.Run.Summary.AbortRate is double aborted ? $", {Units.Percent(aborted)} aborted" : "");
+        string disturbed = analysis.Disturbed.Count == 0 ? ""
+            : $"; the machine was disturbed for {Units.Seconds(analysis.Disturbed.Sum(span => span.End - span.Start))}";
+        bool hasLoss = analysis.LostWrites > 0 || analysis.PossiblyLostWrites > 0;
+        string lost = hasLoss ? $"; lost writes: {LossText.Count(analysis)}" : "";
+        if (analysis.Deepest is not DownSpan down)
         {
-            string calm = findings.Faults.Count == 0 ? "no fault was applied" : "no node was taken down";
-            return $"{rate}; {OutageText.Total(findings.Outages) ?? calm}{lost}{disturbed}";
+            string calm = analysis.Faults.Count == 0 ? "no fault was applied" : "no node was taken down";
+            return $"{rate}; {OutageText.Total(analysis.Outages) ?? calm}{lost}{disturbed}";
         }
 
-        string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(findings.DeepestFaults)}"
-            : $"{down.Nodes} nodes {Downtime.Word(findings.DeepestFaults)}";
-        if (OutageText.Total(findings.Outages) is { } outages)
+        string nodes = down.Nodes == 1 ? $"one node {Downtime.Word(analysis.DeepestFaults)}"
+            : $"{down.Nodes} nodes {Downtime.Word(analysis.DeepestFaults)}";
+        if (OutageText.Total(analysis.Outages) is { } outages)
         {
             return $"{rate}; {nodes} for part of the run; {outages}{lost}{disturbed}";
         }
 
-        string stalls = findings.AreFaultsDisturbed ? "" : string.Join(", ", FaultSentences.Stalls(findings));
+        string stalls = analysis.AreFaultsDisturbed ? "" : string.Join(", ", StallText.ByKind(analysis));
         return stalls.Length == 0 ? $"{rate}, {nodes} for part of the run{lost}{disturbed}"
             : $"{rate}; {nodes} for part of the run; longest wait at a fault: {stalls}{lost}{disturbed}";
     }
 
-    private static string Rate(Findings findings)
+    private static string Rate(RunAnalysis analysis)
     {
-        if (new StageSteps(findings.Run.Summary) is { Peak: { } peak } steps)
+        if (new StageSteps(analysis.Run.Summary) is { Peak: { } peak } steps)
         {
             double best = steps.All.Max(step => step.GoodputPerSecond);
             return $"Goodput up to {Units.Rate(best)}, with up to {Units.Rate(peak.PlannedPerSecond)} offered";
         }
 
-        return $"Goodput {Units.Rate(findings.Goodput)}"
-            + (findings.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered" : " (closed loop)");
+        return $"Goodput {Units.Rate(analysis.Goodput)}"
+            + (analysis.Run.Manifest.OfferedRate is double offered ? $" of {Units.Rate(offered)} offered" : " (closed loop)");
     }
 
     internal static Panel Goodput(
-        TimeFrame frame, Findings findings, WindowSeries series, string kind, Tone tone)
+        TimeFrame frame, RunAnalysis analysis, WindowSeries series, string kind, Tone tone)
     {
         string title = $"Goodput of {kind}";
         if (series.IsEmpty)
@@ -131,7 +133,7 @@ internal static class TimelineChart
             };
         }
 
-        GoodputScale scale = GoodputScale.For(findings);
+        GoodputScale scale = GoodputScale.For(analysis);
         double[] good = scale.Values(series);
         Axis y = scale.AxisFor(good);
 
@@ -139,11 +141,11 @@ internal static class TimelineChart
         double[] ends = [.. series.Seconds.Select(start => start + (WindowSeries.WindowNs / 1e9))];
         List<Mark> marks = [.. frame.Background()];
         marks.Add(new LineMark(ends, good, tone) { Opacity = 0.35, Width = 1, Name = Windows });
-        marks.Add(new LineMark(ends, GoodputMean(series, findings), tone)
+        marks.Add(new LineMark(ends, GoodputMean(series, analysis), tone)
         {
             Width = 2.2, Name = Mean,
         });
-        bool stopped = AddOutages(marks, series, OutageWindows(series, findings), frame.X, y);
+        bool stopped = AddOutages(marks, series, OutageWindows(series, analysis), frame.X, y);
         List<LegendEntry> legend = [new(Windows, tone, LegendShape.Pale), new(Mean, tone)];
         if (stopped)
         {
@@ -157,10 +159,10 @@ internal static class TimelineChart
     /// Marks the windows of the listed outages in which no operation succeeded. At a low rate, a store that is merely
     /// slow has such windows too. If the outages are unknown, all such windows are marked.
     /// </summary>
-    internal static bool[] OutageWindows(WindowSeries series, Findings findings)
+    internal static bool[] OutageWindows(WindowSeries series, RunAnalysis analysis)
     {
         bool[] isOut = series.Outages();
-        if (findings.Run.Summary.Outages is not { } outages)
+        if (analysis.Run.Summary.Outages is not { } outages)
         {
             return isOut;
         }
@@ -168,7 +170,7 @@ internal static class TimelineChart
         List<Period> listed = [.. outages.Select(outage => new Period(outage.StartNs, outage.EndNs))];
         for (int i = 0; i < isOut.Length; i++)
         {
-            long start = findings.Clock.Nanos(series.Seconds[i]);
+            long start = analysis.Clock.Nanos(series.Seconds[i]);
             isOut[i] = isOut[i] && new Period(start, start + WindowSeries.WindowNs).Among(listed).Any();
         }
 
@@ -205,14 +207,14 @@ internal static class TimelineChart
         return any;
     }
 
-    internal static Panel Latency(TimeFrame frame, Findings findings)
+    internal static Panel Latency(TimeFrame frame, RunAnalysis analysis)
     {
         List<Mark> marks = [.. frame.Background()];
         List<LegendEntry> legend = [];
-        AddLatency(marks, legend, findings.Reads, "reads", Tone.Blue);
-        AddLatency(marks, legend, findings.Writes, "writes", Tone.Orange);
-        IEnumerable<double> values = findings.Reads.P50Us.Concat(findings.Reads.P99Us)
-            .Concat(findings.Writes.P50Us).Concat(findings.Writes.P99Us);
+        AddLatency(marks, legend, analysis.Reads, "reads", Tone.Blue);
+        AddLatency(marks, legend, analysis.Writes, "writes", Tone.Orange);
+        IEnumerable<double> values = analysis.Reads.P50Us.Concat(analysis.Reads.P99Us)
+            .Concat(analysis.Writes.P50Us).Concat(analysis.Writes.P99Us);
         return new Panel
         {
             Title = "Latency from intended start",
@@ -240,9 +242,9 @@ internal static class TimelineChart
         legend.Add(new LegendEntry(p99, tone, LegendShape.Pale));
     }
 
-    private static Panel Failures(TimeFrame frame, Findings findings)
+    private static Panel Failures(TimeFrame frame, RunAnalysis analysis)
     {
-        WindowSeries all = WindowSeries.Of(findings.Run, findings.Clock, _ => true);
+        WindowSeries all = WindowSeries.Of(analysis.Run, analysis.Clock, _ => true);
         List<Mark> marks = [.. frame.Background()];
         int bundle = Math.Max(1, (int)Math.Ceiling((double)all.Seconds.Length / MaxBars));
         double width = bundle * WindowSeries.WindowNs / 1e9;
@@ -280,7 +282,7 @@ internal static class TimelineChart
             Legend = largest == 0 ? [] : [Failed, Unknown, Shed],
             Empty = largest > 0 ? null
                 : all.IsEmpty ? "no operation was measured"
-                : findings.Run.Summary.AbortRate > 0 ? "every transaction committed or was aborted"
+                : analysis.Run.Summary.AbortRate > 0 ? "every transaction committed or was aborted"
                 : "every operation succeeded",
         };
     }
@@ -289,10 +291,10 @@ internal static class TimelineChart
     /// Computes a one-second moving average of goodput that never crosses the start or end of a fault or outage.
     /// Otherwise a dip would appear before the fault that caused it.
     /// </summary>
-    internal static double[] GoodputMean(WindowSeries series, Findings findings)
+    internal static double[] GoodputMean(WindowSeries series, RunAnalysis analysis)
     {
-        double[] edges = [.. findings.Faults.SelectMany(f => new[] { f.Start, f.End }).Order()];
-        bool[] isOut = OutageWindows(series, findings);
+        double[] edges = [.. analysis.Faults.SelectMany(f => new[] { f.Start, f.End }).Order()];
+        bool[] isOut = OutageWindows(series, analysis);
         int[] segments = new int[series.Seconds.Length];
         for (int i = 1; i < segments.Length; i++)
         {
@@ -303,7 +305,7 @@ internal static class TimelineChart
             segments[i] = segments[i - 1] + (outageEdge || faultEdge ? 1 : 0);
         }
 
-        return GoodputScale.For(findings).Values(series, values => MovingMean(values, segments));
+        return GoodputScale.For(analysis).Values(series, values => MovingMean(values, segments));
     }
 
     /// <summary>Computes a centred one-second moving average within each segment.</summary>

@@ -1,4 +1,4 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Charts;
 
 /// <summary>Chart colours, from the colour-blind-safe palette of Okabe and Ito.</summary>
 internal enum Tone

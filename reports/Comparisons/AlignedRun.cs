@@ -1,9 +1,9 @@
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>A part of a run, with the time that becomes zero when several such parts are overlaid.</summary>
 /// <param name="Zero">The time of the fault. Like the other times, it is in seconds since measurement began.</param>
 /// <param name="Faults">The faults of this part.</param>
-internal sealed record AlignedRun(Findings Run, double Zero, double Until, IReadOnlyList<FaultSpan> Faults)
+internal sealed record AlignedRun(RunAnalysis Run, double Zero, double Until, IReadOnlyList<FaultSpan> Faults)
 {
     public const double WindowSeconds = WindowSeries.WindowNs / 1e9;
 
@@ -11,7 +11,7 @@ internal sealed record AlignedRun(Findings Run, double Zero, double Until, IRead
     /// Returns one part for each wave of a kill round, and otherwise the whole run. Zero is the first fault, or else
     /// the start of measurement.
     /// </summary>
-    public static IEnumerable<AlignedRun> Of(Findings run)
+    public static IEnumerable<AlignedRun> Of(RunAnalysis run)
     {
         double end = run.Run.Summary.MeasuredNs / 1e9;
         if (!run.Run.Round.HasKills)

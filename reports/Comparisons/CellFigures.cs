@@ -1,6 +1,7 @@
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// The figures of a single pair, or of one workload in a list: its timeline, its percentiles and its costs.
@@ -28,7 +29,7 @@ internal sealed class CellFigures
         points = [.. model.Sides.Select(side => model[cell, side]).Where(point => point.Counted.Any())];
     }
 
-    private IEnumerable<Findings> Runs => points.SelectMany(point => point.Counted);
+    private IEnumerable<RunAnalysis> Runs => points.SelectMany(point => point.Counted);
 
     private string RunCount
     {
@@ -64,11 +65,11 @@ internal sealed class CellFigures
     {
         // Each row of a stall has its columns, so that kills of a primary are not mixed with those of replicas.
         Metric[] stalls = [.. points[0].InCell?.Stalls.Select(points[0].InCell!.MetricOf) ?? []];
-        (string Name, Findings[] Runs)[] columns =
+        (string Name, RunAnalysis[] Runs)[] columns =
         [
             .. from stall in stalls.DefaultIfEmpty(Metrics.Get(Metrics.Goodput))
                from point in points
-               let runs = point.RunsOf(stall).Select(run => run.Findings).ToArray()
+               let runs = point.RunsOf(stall).Select(run => run.Analysis).ToArray()
                where runs.Length > 0
                select (NameOf(point) + Victim(stall, runs[0]), runs),
         ];
@@ -76,7 +77,7 @@ internal sealed class CellFigures
             "Windows of 100 ms, with timeouts. Lines are the medians of all runs, and bands their range.");
     }
 
-    private static string Victim(Metric stall, Findings run) => stall.KillsLeader switch
+    private static string Victim(Metric stall, RunAnalysis run) => stall.KillsLeader switch
     {
         null => "",
         _ when !run.Run.Manifest.SystemFacts.HasLeader => ", same rounds",
@@ -221,7 +222,7 @@ internal sealed class CellFigures
         bool isUnique = words.Count(word => word.Equals(words[cell], StringComparison.OrdinalIgnoreCase)) == 1;
         string file = $"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}";
         string conditions = Conditions.Of(model.Plan, [.. model.AllRuns.Where(run => run.Cell == cell)]);
-        return new Chart(file, $"Workload {CompareText.CellName(model.Plan, cell)}: {title}", conditions + ".", panels, columns)
+        return new Chart(file, $"Workload {ComparisonText.CellName(model.Plan, cell)}: {title}", conditions + ".", panels, columns)
         {
             IsForPrint = true, IsWide = true, Note = method,
         };

@@ -2,7 +2,7 @@ using System.Globalization;
 using Testbed.Judging;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The opening of a comparison: in what each side is better, and by how much.</summary>
 internal static class ComparisonAnswer
@@ -15,8 +15,8 @@ internal static class ComparisonAnswer
     {
         if (first is null)
         {
-            Findings[] runs = [.. model.AllRuns.Select(run => run.Findings)];
-            return $"{CompareText.Title(model)}, {Units.Count(runs.Length, "run")}: {CompareText.Verdicts(runs)}";
+            RunAnalysis[] runs = [.. model.AllRuns.Select(run => run.Analysis)];
+            return $"{ComparisonText.Title(model)}, {Units.Count(runs.Length, "run")}: {ComparisonText.Verdicts(runs)}";
         }
 
         if (model.OnlyPair is not { } pair)
@@ -72,7 +72,7 @@ internal static class ComparisonAnswer
         PairedRuns shortest = contrast.Pairs.MinBy(pair => pair.Pairs)!;
         if (shortest.Pairs < PairedComparison.MinPairs)
         {
-            return $"There were too few runs for a verdict on most timings; use {CompareText.HowToGet(shortest, 4)}.";
+            return $"There were too few runs for a verdict on most timings; use {ComparisonText.HowToGet(shortest, 4)}.";
         }
 
         if (hasCandidateWon && hasBaselineWon)

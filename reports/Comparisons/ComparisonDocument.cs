@@ -1,7 +1,9 @@
 using Testbed.Judging;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Builds the report on any comparison: its answer, its figure of ratios, its table, and the details.</summary>
 internal static class ComparisonDocument
@@ -21,7 +23,7 @@ internal static class ComparisonDocument
     {
         Contrast[] contrasts = Contrast.Of(model);
         string conditions = Conditions.Of(model);
-        (string Word, Look? Look)? spoiled = CompareText.Spoiled(model.Pairs, model.AllRuns.Select(run => run.Findings));
+        (string Word, Look? Look)? spoiled = ComparisonText.Spoiled(model.Pairs, model.AllRuns.Select(run => run.Analysis));
         (string word, Look? look) = spoiled ?? Banner(model);
         Block[] opening =
         [
@@ -29,7 +31,7 @@ internal static class ComparisonDocument
             new Paragraphs([.. NetworkText.OfRuns(ComparisonNotes.Summaries(model))], ParagraphStyle.Notes),
             .. model.OnlyPair is { } pair && FailoverSummary.Of(pair) is { } failover ? [failover.Facts] : (Block[])[],
         ];
-        return new Document(CompareText.Title(model), ComparisonAnswer.Of(model, contrasts.FirstOrDefault()))
+        return new Document(ComparisonText.Title(model), ComparisonAnswer.Of(model, contrasts.FirstOrDefault()))
         {
             Subtitle = conditions, Word = word, Look = look, NeedsWord = spoiled is not null,
             Remarks =
@@ -44,7 +46,7 @@ internal static class ComparisonDocument
     /// <summary>Returns the part of a page that follows the verdicts.</summary>
     public static IEnumerable<Block> Details(ComparisonModel model)
     {
-        Findings[] runs = [.. model.AllRuns.Select(run => run.Findings)];
+        RunAnalysis[] runs = [.. model.AllRuns.Select(run => run.Analysis)];
         return
         [
             .. CellFigures.Of(model).Concat(SweepCharts.All(model)).Select(chart => new ChartBlock(chart)),
@@ -52,7 +54,7 @@ internal static class ComparisonDocument
                 new Paragraphs(model.Plan.HasSizes ? [.. PredictionText.Lines(model)] : [], ParagraphStyle.Bullets)),
             Section.Appendix("Client retries and other extra work", Effort(model)),
             Provenance.NotTested(runs),
-            Provenance.Runs(model.AllRuns.Select(run => (model.Plan.NameOf(run.Cell, run.Side), run.Findings)))
+            Provenance.Runs(model.AllRuns.Select(run => (model.Plan.NameOf(run.Cell, run.Side), run.Analysis)))
                 with { FoldedIn = Media.Page },
             Provenance.HowToRead([.. ComparisonNotes.HowToRead(model), .. Provenance.Terms(runs)]),
             .. from run in model.AllRuns.Where(run => run.IsMain).DistinctBy(run => run.Side)

@@ -1,6 +1,9 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Writes a comparison's page, texts, figures and tables, with a subdirectory for each of several pairs.</summary>
 internal static class ComparisonFiles
@@ -80,8 +83,8 @@ internal static class ComparisonFiles
         where usable.Contains(run) || !run.Counts
         let plan = model.Plan
         let manifest = run.Run.Manifest
-        let measured = run.Counts ? Units.Finite(metric.Metric.Value(run.Findings)) : null
-        let predicted = metric.Predicted(run.Findings)
+        let measured = run.Counts ? Units.Finite(metric.Metric.Value(run.Analysis)) : null
+        let predicted = metric.Predicted(run.Analysis)
         let outcome = point.Outcome(metric)
         select new SweepCsvRow(
             metric.Key, BytePrediction.ValueBytes(manifest), run.Side == 0 ? "baseline" : "candidate",
@@ -90,7 +93,7 @@ internal static class ComparisonFiles
             plan.SideOf(run),
             plan.Axes.ElementAtOrDefault(0)?.Option, plan.ValueOf(run.Cell, 0),
             plan.Axes.ElementAtOrDefault(1)?.Option, plan.ValueOf(run.Cell, 1), run.Round + 1,
-            run.Findings.Standing.Word, run.Run.Summary.IsDisturbed, Units.Finite(point.Median(metric)), outcome?.Ratio,
+            run.Analysis.Status.Word, run.Run.Summary.IsDisturbed, Units.Finite(point.Median(metric)), outcome?.Ratio,
             Units.Finite(outcome?.VerdictInterval?.Low), Units.Finite(outcome?.VerdictInterval?.High),
-            outcome is null ? null : CompareText.Word(outcome.Verdict), PoolText.IsLimited(run.Run.Summary));
+            outcome is null ? null : ComparisonText.Word(outcome.Verdict), PoolText.IsLimited(run.Run.Summary));
 }

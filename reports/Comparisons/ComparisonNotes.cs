@@ -1,7 +1,9 @@
 using Testbed.Judging;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The sentences around a comparison's numbers: warnings, notes on rows, and the method.</summary>
 internal static class ComparisonNotes
@@ -65,7 +67,7 @@ internal static class ComparisonNotes
             Intervals(longest),
             model.Pairs.Max(pair => pair.PairsNeeded) is int needed
                 ? $"some inconclusive metrics may have changed; {needed} pairs would decide them "
-                    + $"({CompareText.HowToGet(longest, needed)})."
+                    + $"({ComparisonText.HowToGet(longest, needed)})."
                 : null,
             .. model.OnlyPair is { } only ? Columns(only) : [],
             .. ByCell(model, rules => rules.Method),
@@ -115,8 +117,8 @@ internal static class ComparisonNotes
     }
 
     private static string Intervals(PairedRuns pair) => pair.Pairs < PairedComparison.MinPairs
-        ? $"{CompareText.PairCount(pair)}: a verdict on timings needs {PairedComparison.MinPairs} pairs, preferably 4 "
-            + $"({CompareText.HowToGet(pair, 4)}); stored bytes are exact and get a verdict if all pairs agree."
+        ? $"{ComparisonText.PairCount(pair)}: a verdict on timings needs {PairedComparison.MinPairs} pairs, preferably 4 "
+            + $"({ComparisonText.HowToGet(pair, 4)}); stored bytes are exact and get a verdict if all pairs agree."
         : "Values and ratios are geometric means. A metric is better or worse if its interval excludes 1 and its "
             + $"ratio is beyond {Units.Percent(pair.Rules.MinimumEffect)}, and equivalent if its interval is within that "
             + "margin. Intervals are at 95 %; an end that must prove a change is widened for the number of metrics. "
@@ -149,7 +151,7 @@ internal static class ComparisonNotes
             ? model.Plan.RulesOfCells.Concat(model.Pairs.Select(pair => pair.Rules)).SelectMany(texts)
             : from cell in model.Plan.RulesOfCells.Index()
               from text in texts(cell.Item)
-              group CompareText.CellName(model.Plan, cell.Index) by text into same
+              group ComparisonText.CellName(model.Plan, cell.Index) by text into same
               select $"{(same.Count() == 1 ? "Workload" : "Workloads")} {Units.List(same)}, {same.Key}";
 
     /// <summary>Names the points that lack runs. In rounds, the cells differ in their numbers anyway.</summary>
@@ -176,6 +178,6 @@ internal static class ComparisonNotes
         from step in decided.Zip(decided.Skip(1))
         where step.First.Verdict != step.Second.Verdict
         select $"crossover in {metric.Label}: {model.Plan.NameOf(step.First.Cell, line.Key.Side)} is "
-            + $"{CompareText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, but "
-            + $"{CompareText.Word(step.Second.Verdict!.Value)} at {model.Plan.ValueOf(step.Second.Cell, 0)}.";
+            + $"{ComparisonText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, but "
+            + $"{ComparisonText.Word(step.Second.Verdict!.Value)} at {model.Plan.ValueOf(step.Second.Cell, 0)}.";
 }

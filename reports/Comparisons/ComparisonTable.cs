@@ -1,7 +1,10 @@
 using Testbed.Judging;
-using Row = (Testbed.Reports.SweepMetric Metric, int Cell);
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
+using Row = (Testbed.Evaluation.SweepMetric Metric, int Cell);
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Builds a comparison's tables, with a row for each metric in each cell and columns for each side.</summary>
 internal static class ComparisonTable
@@ -29,7 +32,7 @@ internal static class ComparisonTable
         bool isDull = model.Plan.IsOnePair || model.AllRuns.All(run => run.Counts && !IsLimited(run));
         return WithAxes(Table.Of(isDull ? [] : model.Cells), model.Plan, cell => cell).Each(model.Sides, (table, side) =>
             table.Text(model.Plan.Sides.Count > 1 ? "runs of " + model.Plan.Sides[side] : "runs", cell =>
-                CompareText.Verdicts(model[cell, side].Runs.Select(run => run.Findings))
+                ComparisonText.Verdicts(model[cell, side].Runs.Select(run => run.Analysis))
                 + (model[cell, side].Runs.Any(IsLimited) ? ", limited by the client's pool" : "")));
 
         static bool IsLimited(ComparedRun run) => run.Run.Round.IsMain && PoolText.IsLimited(run.Run.Summary);
@@ -37,7 +40,7 @@ internal static class ComparisonTable
 
     private static Table<T> WithAxes<T>(Table<T> table, ComparisonPlan plan, Func<T, int> cellOf) =>
         table.Each(plan.Axes.Index().Reverse(), (_, axis) => table.Text(axis.Item.Option, row =>
-            plan.VariesOnlyWorkload ? CompareText.CellName(plan, cellOf(row)) : plan.ValueOf(cellOf(row), axis.Index)!));
+            plan.VariesOnlyWorkload ? ComparisonText.CellName(plan, cellOf(row)) : plan.ValueOf(cellOf(row), axis.Index)!));
 
     private static Table<Row> AddSide(Table<Row> table, ComparisonModel model, int side, PairedRuns? statistics)
     {
@@ -52,7 +55,7 @@ internal static class ComparisonTable
             .Number("off by", OfPoint((point, metric) => Signed(point.Deviation(metric))), predictions & Media.Page)
             .Number("ratio", OfOutcome(outcome => Units.Times(outcome.Ratio)), verdicts)
             .Number("ratio", OfOutcome(outcome => Units.Times(outcome.Ratio) + Star(outcome)), Media.All & ~verdicts)
-            .Number("interval", OfOutcome(outcome => CompareText.Range(outcome.VerdictInterval)), intervals)
+            .Number("interval", OfOutcome(outcome => ComparisonText.Range(outcome.VerdictInterval)), intervals)
             .Number("predicted", OfPoint(PredictedRatio), predictions & Media.Page);
         if (statistics is { Rules.HasBudget: var isInRounds } pair)
         {
@@ -63,8 +66,8 @@ internal static class ComparisonTable
                 .Number("p", OfOutcome(o => pair.Pairs > 1 && !o.Metric.IsCounted ? PValue(o) : ""), Media.Page);
         }
 
-        return table.Verdict("verdict", OfOutcome(outcome => CompareText.Word(outcome.Verdict)),
-            row => OutcomeOf(row) is { } outcome ? CompareText.VerdictTone(outcome) : Tone.Muted, verdicts);
+        return table.Verdict("verdict", OfOutcome(outcome => ComparisonText.Word(outcome.Verdict)),
+            row => OutcomeOf(row) is { } outcome ? ComparisonText.VerdictTone(outcome) : Tone.Muted, verdicts);
 
         MetricOutcome? OutcomeOf(Row row) => model[row.Cell, side].Outcome(row.Metric);
 

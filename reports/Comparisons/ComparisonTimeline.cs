@@ -1,7 +1,8 @@
 using Testbed.Faults;
 using Testbed.Judging;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// Charts repeated runs over time. Each group of runs has a column, and reads, writes and goodput have a row each. The
@@ -15,7 +16,7 @@ internal static class ComparisonTimeline
     private static readonly LegendEntry Slowest = new("slowest", Tone.Ink);
     private static readonly LegendEntry Median = new("median", Tone.Sky);
 
-    public static Panel[] Panels(IReadOnlyList<(string Name, Findings[] Runs)> columns)
+    public static Panel[] Panels(IReadOnlyList<(string Name, RunAnalysis[] Runs)> columns)
     {
         AlignedRun[][] parts = [.. columns.Select(column => column.Runs.SelectMany(AlignedRun.Of).ToArray())];
         if (parts.Any(own => own.Length == 0))
@@ -36,7 +37,7 @@ internal static class ComparisonTimeline
         ];
         return [.. panels.Select((panel, i) => i == columns.Count - 1 ? panel with { Legend = legend } : panel)];
 
-        IEnumerable<Panel> Latencies(string kind, Func<Findings, WindowSeries> series)
+        IEnumerable<Panel> Latencies(string kind, Func<RunAnalysis, WindowSeries> series)
         {
             Mark[][] curves =
             [
@@ -108,7 +109,7 @@ internal static class ComparisonTimeline
     }
 
     private static Mark[] Curve(
-        AlignedRun[] parts, Func<Findings, WindowSeries> series, Func<WindowSeries, double[]> values, Axis x,
+        AlignedRun[] parts, Func<RunAnalysis, WindowSeries> series, Func<WindowSeries, double[]> values, Axis x,
         LegendEntry key, double width)
     {
         IEnumerable<(int Window, double Value)> samples =

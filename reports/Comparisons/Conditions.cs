@@ -2,7 +2,7 @@ using System.Globalization;
 using Testbed.Faults;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Describes the setup that several runs share, their faults, and other load on the machine.</summary>
 internal static class Conditions
@@ -10,7 +10,7 @@ internal static class Conditions
     private const int MaxNamedCells = 2;
 
     public static string Of(ComparisonModel model) =>
-        (model.OnlyPair is { } pair ? CompareText.PairCount(pair) + "; " : "") + Of(model.Plan, [.. model.AllRuns]);
+        (model.OnlyPair is { } pair ? ComparisonText.PairCount(pair) + "; " : "") + Of(model.Plan, [.. model.AllRuns]);
 
     public static string Of(ComparisonPlan plan, IReadOnlyList<ComparedRun> runs)
     {
@@ -19,9 +19,9 @@ internal static class Conditions
         // The axes name what else differs, but a workload's file may set its records and rate unseen.
         IEnumerable<string> settings =
             from cell in cells
-            from part in Shared(cell.Select(run => run.Findings))
+            from part in Shared(cell.Select(run => run.Analysis))
             where cells.Length == 1 || part != RunWords.Workload(cell.First().Run.Manifest) || !plan.VariesOnlyWorkload
-            group CompareText.CellName(plan, cell.Key) by part into names
+            group ComparisonText.CellName(plan, cell.Key) by part into names
             let isShared = names.Count() == cells.Length
             where isShared || plan.VariesOnlyWorkload
             orderby isShared descending
@@ -29,7 +29,7 @@ internal static class Conditions
         return string.Join("; ", settings.Concat(Incidents(plan, runs)));
     }
 
-    public static string Of(IEnumerable<Findings> runs) => string.Join("; ", Shared(runs)
+    public static string Of(IEnumerable<RunAnalysis> runs) => string.Join("; ", Shared(runs)
         .Concat(Incidents([.. runs.Select(run => new Entry(run.Run.Manifest.SystemFacts.Title, "", run))]))
         .Concat(Disturbance(runs)));
 
@@ -40,15 +40,15 @@ internal static class Conditions
             .. from run in runs
                where run.IsMain
                let cell = string.Join(" and ", plan.Axes.Select((axis, i) => $"{axis.Option} {plan.ValueOf(run.Cell, i)}"))
-               select new Entry(plan.SideOf(run), cell, run.Findings),
+               select new Entry(plan.SideOf(run), cell, run.Analysis),
         ];
         IEnumerable<KillWave> separate = runs.Where(run => run.Run.Round.HasKills).SelectMany(run => KillWave.Of(run.Run));
         return Incidents(main)
             .Concat(separate.Take(1).Select(wave => $"kills of {Units.Count(wave.Kills.Count, "node")} in separate rounds"))
-            .Concat(Disturbance(runs.Where(run => run.Counts).Select(run => run.Findings)));
+            .Concat(Disturbance(runs.Where(run => run.Counts).Select(run => run.Analysis)));
     }
 
-    private static IEnumerable<string> Shared(IEnumerable<Findings> runs)
+    private static IEnumerable<string> Shared(IEnumerable<RunAnalysis> runs)
     {
         Manifest[] all = [.. runs.Select(run => run.Run.Manifest)];
         string[] codes =
@@ -84,7 +84,7 @@ internal static class Conditions
         }
     }
 
-    private static IEnumerable<string> Disturbance(IEnumerable<Findings> runs) =>
+    private static IEnumerable<string> Disturbance(IEnumerable<RunAnalysis> runs) =>
         runs.Count(run => run.Run.Summary.IsDisturbed) is > 0 and int disturbed
             ? [$"machine disturbed in {Units.Count(disturbed)} of {Units.Count(runs.Count(), "run")}"] : [];
 
@@ -111,7 +111,7 @@ internal static class Conditions
             + $"{Units.Count(runs.Length, "run")}{(isByCell ? ", with " + string.Join(" or ", cells) : "")})";
     }
 
-    private sealed record Entry(string Side, string Cell, Findings Run)
+    private sealed record Entry(string Side, string Cell, RunAnalysis Run)
     {
         public IEnumerable<string> Kinds =>
             Run.Run.Faults.Where(row => row.AppliedNs is not null).Select(row => row.Kind);

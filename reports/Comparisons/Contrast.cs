@@ -1,6 +1,6 @@
 using Testbed.Judging;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The result of one row in one cell.</summary>
 /// <param name="Cell">The cell's name, which is empty if there is only one.</param>
@@ -14,7 +14,7 @@ internal sealed record RowResult(Metric Metric, string Cell, MetricOutcome Outco
     /// <summary>True if the interval lies within the margin that matters to the reader.</summary>
     public bool IsWithin { get; init; } = Outcome.Verdict == MetricVerdict.Equivalent;
 
-    public string Verdict { get; init; } = CompareText.Word(Outcome.Verdict);
+    public string Verdict { get; init; } = ComparisonText.Word(Outcome.Verdict);
 }
 
 /// <summary>The headline rows of one candidate against the baseline, in all cells.</summary>
@@ -44,6 +44,6 @@ internal sealed record Contrast(IReadOnlyList<PairedRuns> Pairs, IReadOnlyList<R
             from point in points
             let outcome = point.Outcome(row)
             where outcome is not null
-            select new RowResult(row.Metric, CompareText.CellName(model.Plan, point.Cell), outcome);
+            select new RowResult(row.Metric, ComparisonText.CellName(model.Plan, point.Cell), outcome);
     }
 }

@@ -1,7 +1,7 @@
 using Testbed.Judging;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The finished runs that one argument of <c>compare</c> names.</summary>
 public sealed record RunGroup(string Name, IReadOnlyList<string> Directories);
@@ -24,7 +24,7 @@ internal static class CurveLabels
 
     /// <summary>Labels the runs, except those of the special rounds of a comparison or gate.</summary>
     /// <param name="runs">The runs, each with the name of the argument that it came from.</param>
-    public static IEnumerable<(string Label, Findings Run)> Of(IReadOnlyList<(string Source, Findings Run)> runs)
+    public static IEnumerable<(string Label, RunAnalysis Run)> Of(IReadOnlyList<(string Source, RunAnalysis Run)> runs)
     {
         runs = [.. runs.Where(each => each.Run.Run.Round.IsMain)];
         ILookup<(string, string), Dictionary<string, string>> settings =
@@ -34,13 +34,13 @@ internal static class CurveLabels
             // Two sweeps with equal options stay apart, because the server may have been changed between them.
             int sweeps = alike.GroupBy(each => each.Source, each => OfferedLoad.Of(each.Run.Run.Manifest))
                 .Count(loads => loads.Distinct().Count() > 1);
-            foreach ((string source, Findings run) in alike)
+            foreach ((string source, RunAnalysis run) in alike)
             {
                 yield return (sweeps > 1 ? $"{alike.Key.Label}, {source}" : alike.Key.Label, run);
             }
         }
 
-        string LabelOf(Findings run)
+        string LabelOf(RunAnalysis run)
         {
             IEnumerable<Dictionary<string, string>> others = settings[StoreAndWorkload(run)];
             IEnumerable<string> differences = SettingsOf(run.Run.Manifest)
@@ -50,7 +50,7 @@ internal static class CurveLabels
         }
     }
 
-    private static (string, string) StoreAndWorkload(Findings run) =>
+    private static (string, string) StoreAndWorkload(RunAnalysis run) =>
         (run.Run.Manifest.SystemFacts.Title, run.Run.Manifest.Workload);
 
     private static Dictionary<string, string> SettingsOf(Manifest m)

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// Describes the qualitative differences expected from the designs of Raft and ECC, so that readers can check the

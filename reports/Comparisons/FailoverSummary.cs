@@ -1,8 +1,9 @@
 using Testbed.Faults;
 using Testbed.Judging;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Builds the opening of a comparison whose faults are kills: the stalls, and their circumstances.</summary>
 internal sealed class FailoverSummary
@@ -21,7 +22,7 @@ internal sealed class FailoverSummary
         baseline = SideOf(model.BaselineLabel, stall.BaselineValue, pair => pair.Baseline);
         candidate = SideOf(model.CandidateLabel, stall.CandidateValue, pair => pair.Candidate);
 
-        Side SideOf(string label, double? micros, Func<RunPair, Findings> run) =>
+        Side SideOf(string label, double? micros, Func<RunPair, RunAnalysis> run) =>
             new(label, Units.Micros(micros), [.. pairs.Select(pair => run(pair).Run)], [.. ofAnyRole.Select(run)]);
     }
 
@@ -60,7 +61,7 @@ internal sealed class FailoverSummary
     private string Verdict => Stall.Verdict switch
     {
         MetricVerdict.Inconclusive => $"inconclusive after {Units.Count(Stall.Pairs, "pair")}",
-        _ => $"in this, {model.CandidateLabel} is {CompareText.Word(Stall.Verdict)} ({Units.Times(Stall.Ratio)})",
+        _ => $"in this, {model.CandidateLabel} is {ComparisonText.Word(Stall.Verdict)} ({Units.Times(Stall.Ratio)})",
     };
 
     /// <summary>Returns null if no stall was measured, or if there were faults other than kills.</summary>
@@ -99,7 +100,7 @@ internal sealed class FailoverSummary
     private static string LostWrites(Side side)
     {
         // The least certain run determines what can be said about all of them.
-        Findings weakest = side.OfAnyRole.MinBy(run => (run.LostWrites.HasValue, run.Run.Summary.Check.IsLossExact))!;
+        RunAnalysis weakest = side.OfAnyRole.MinBy(run => (run.LostWrites.HasValue, run.Run.Summary.Check.IsLossExact))!;
         return side.Lost > 0 ? "at least " + Units.Count(side.Lost) : LossText.Count(weakest);
     }
 
@@ -111,7 +112,7 @@ internal sealed class FailoverSummary
 
     /// <param name="Runs">The runs that measure the stall.</param>
     /// <param name="OfAnyRole">All runs with kills.</param>
-    private sealed record Side(string Label, string Stall, RunData[] Runs, Findings[] OfAnyRole)
+    private sealed record Side(string Label, string Stall, RunData[] Runs, RunAnalysis[] OfAnyRole)
     {
         public Manifest Manifest => Runs[0].Manifest;
 

@@ -1,8 +1,9 @@
 using Testbed.Judging;
 using Testbed.Operations;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Chooses the few rows that answer a comparison's question. The choice changes no verdict.</summary>
 internal static class KeyRows

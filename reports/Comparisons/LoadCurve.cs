@@ -1,23 +1,24 @@
 using System.Globalization;
 using Testbed.Judging;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The runs of one configuration and workload, at rising loads.</summary>
 internal sealed record LoadCurve(string Label, string Workload, IReadOnlyList<LoadPoint> Points)
 {
-    public IEnumerable<Findings> Counted => Points.SelectMany(point => point.Counted);
+    public IEnumerable<RunAnalysis> Counted => Points.SelectMany(point => point.Counted);
 
     /// <summary>Makes a curve for each label and workload, in the order of the runs.</summary>
-    public static LoadCurve[] Of(IEnumerable<(string Label, Findings Run)> runs) =>
+    public static LoadCurve[] Of(IEnumerable<(string Label, RunAnalysis Run)> runs) =>
     [
         .. from run in runs
            group run.Run by (run.Label, Workload: RunWords.Workload(run.Run.Run.Manifest)) into curve
            select new LoadCurve(curve.Key.Label, curve.Key.Workload, PointsOf(curve)),
     ];
 
-    private static LoadPoint[] PointsOf(IEnumerable<Findings> runs) =>
+    private static LoadPoint[] PointsOf(IEnumerable<RunAnalysis> runs) =>
     [
         .. from run in runs
            group run by OfferedLoad.Of(run.Run.Manifest) into same
@@ -35,10 +36,10 @@ internal readonly record struct OfferedLoad(double? Rate, int? Clients)
 }
 
 /// <summary>The runs of a curve that had the same load. Its values are geometric means, as in comparisons.</summary>
-internal sealed record LoadPoint(OfferedLoad Load, IReadOnlyList<Findings> Runs)
+internal sealed record LoadPoint(OfferedLoad Load, IReadOnlyList<RunAnalysis> Runs)
 {
     /// <summary>The runs whose measurements are usable.</summary>
-    public IEnumerable<Findings> Counted =>
+    public IEnumerable<RunAnalysis> Counted =>
         Runs.Where(run => run.Run.Summary.Complete && run.Run.Summary.Verdict.Counts());
 
     /// <summary>True if the client's own pool limited the load of a usable run.</summary>

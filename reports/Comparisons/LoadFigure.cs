@@ -1,7 +1,10 @@
 using System.Globalization;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// Charts latency over goodput. The most frequent read and write of each workload get a row, with p50 on the left and
@@ -45,10 +48,10 @@ internal sealed class LoadFigure
 
     private IEnumerable<LoadPoint> Points => Curves.SelectMany(curve => curve.Points);
 
-    private IEnumerable<Findings> Counted => Points.SelectMany(point => point.Counted);
+    private IEnumerable<RunAnalysis> Counted => Points.SelectMany(point => point.Counted);
 
     /// <summary>Returns null if no usable run measured anything.</summary>
-    public static LoadFigure? Of(IEnumerable<(string Label, Findings Run)> runs)
+    public static LoadFigure? Of(IEnumerable<(string Label, RunAnalysis Run)> runs)
     {
         LoadFigure figure = new(LoadCurve.Of(runs));
         return figure.Rows.Any() ? figure : null;
@@ -60,12 +63,12 @@ internal sealed class LoadFigure
         ComparisonPlan plan = model.Plan;
         if (model.OnlyPair is { Pairs: > 1, Rules.HasBudget: false })
         {
-            var runs = CurveLabels.Of([.. model.AllRuns.Select(run => (plan.SideOf(run), run.Findings))]);
+            var runs = CurveLabels.Of([.. model.AllRuns.Select(run => (plan.SideOf(run), run.Analysis))]);
             return Of(runs) is { HasSeveralLoads: true } curves ? curves : null;
         }
 
         return plan.Axes.Index().Where(axis => axis.Item.Option is "rate" or "clients")
-            .Select(axis => Of(model.AllRuns.Select(run => (LabelOf(run, 1 - axis.Index), run.Findings))))
+            .Select(axis => Of(model.AllRuns.Select(run => (LabelOf(run, 1 - axis.Index), run.Analysis))))
             .FirstOrDefault(figure => figure is { HasSeveralLoads: true });
 
         string LabelOf(ComparedRun run, int otherAxis)

@@ -1,7 +1,8 @@
 using Testbed.Judging;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// The figure for print of a sweep over <c>--kill</c>: one row per metric, and one column per value of the other
@@ -66,7 +67,7 @@ internal sealed class NodesDownFigure
         };
     }
 
-    private static double? WhileDown(Metric metric, Findings run) =>
+    private static double? WhileDown(Metric metric, RunAnalysis run) =>
         metric.Limit!.Of(run.Run.Summary, run.Faults.Count == 0 ? PhaseNames.Measured : PhaseNames.Degraded).Value;
 
     private string Note()

@@ -1,8 +1,10 @@
 using Testbed.Faults;
 using Testbed.Judging;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Says what limited the throughput of each side in a closed loop.</summary>
 internal static class PeakText
@@ -23,7 +25,7 @@ internal static class PeakText
 
         // A curve over several numbers of clients has a limit for each.
         string?[] clients = [.. runs.Select(run => run.Run.Manifest.Options.GetValueOrDefault("clients")).Distinct()];
-        IEnumerable<string> limits = runs.GroupBy(model.Plan.SideOf, run => run.Findings)
+        IEnumerable<string> limits = runs.GroupBy(model.Plan.SideOf, run => run.Analysis)
             .Select(side => $" With {side.Key}, {Limit([.. side])}.");
         return clients is [string count]
             ? $"The throughput is that of {count} clients in a closed loop.{string.Concat(limits)}" : null;
@@ -33,7 +35,7 @@ internal static class PeakText
     public static Summary WithoutClientLimit(RunData run) =>
         run.Round.Load.IsAtPeak ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
 
-    private static string Limit(Findings[] runs)
+    private static string Limit(RunAnalysis[] runs)
     {
         double client = Median(run => run.Run.Summary.Instrument?.CpuMicrosPerOperation * run.Goodput / 1e6);
         double nodes = Median(run => run.Run.Summary.Bytes.CpuMicrosPerOperation * run.Goodput / 1e6);
@@ -54,7 +56,7 @@ internal static class PeakText
 
         return usage.Length == 0 ? "its limit is unknown" : $"the CPUs were not full{usage}";
 
-        double Median(Func<Findings, double?> value) =>
+        double Median(Func<RunAnalysis, double?> value) =>
             runs.Select(value).OfType<double>().ToArray() is [_, ..] known ? Quantiles.Median(known) : double.NaN;
     }
 

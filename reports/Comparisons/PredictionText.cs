@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Explains the predictions of bytes, using the parameters of the sweep's strategies.</summary>
 internal static class PredictionText

@@ -1,6 +1,8 @@
 using Testbed.Judging;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>Charts the ratios of all cells, so that the side of a mark shows the better store.</summary>
 internal static class RatioChart
@@ -50,9 +52,9 @@ internal static class RatioChart
             Side = hasCells ? [] : Numbers(contrast, results),
             Legend =
             [
-                new($"{contrast.Baseline} is better", CompareText.BaselineTone, LegendShape.Dot),
+                new($"{contrast.Baseline} is better", ComparisonText.BaselineTone, LegendShape.Dot),
                 new("within the margin", Tone.Ink, LegendShape.Dot), new("inconclusive", Tone.Muted, LegendShape.Pale),
-                new($"{contrast.Candidate} is better", CompareText.CandidateTone, LegendShape.Dot),
+                new($"{contrast.Candidate} is better", ComparisonText.CandidateTone, LegendShape.Dot),
             ],
             Empty = results.Length == 0 ? "no metric has a ratio" : null,
         };
@@ -68,7 +70,7 @@ internal static class RatioChart
             Column(sides[0], result => result.Metric.Format(result.Outcome.BaselineValue)),
             Column(sides[1], result => result.Metric.Format(result.Outcome.CandidateValue)),
             Column("ratio", result => Units.Times(result.Outcome.Ratio)) with { IsKey = true },
-            Column("interval", result => CompareText.Range(result.Interval)),
+            Column("interval", result => ComparisonText.Range(result.Interval)),
             Column("pairs", result => Units.Count(result.Outcome.Pairs)),
             Column("verdict", result => result.Verdict) with { IsKey = true },
         ];
@@ -129,8 +131,8 @@ internal static class RatioChart
         double right = Math.Min(high, x.Max - (NameShare(result.Cell.Length) * (x.Max - x.Min)));
         Tone tone = result.Outcome.Verdict switch
         {
-            MetricVerdict.Better => CompareText.CandidateTone,
-            MetricVerdict.Worse => CompareText.BaselineTone,
+            MetricVerdict.Better => ComparisonText.CandidateTone,
+            MetricVerdict.Worse => ComparisonText.BaselineTone,
             _ => result.IsWithin ? Tone.Ink : Tone.Muted,
         };
         yield return new WhiskerMark(left, middle, right, y, tone) { Opacity = tone == Tone.Muted ? 0.45 : 1 };

@@ -1,6 +1,6 @@
 using Testbed.Judging;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>The opening of a comparison under a load with stages.</summary>
 internal static class StageComparison
@@ -8,7 +8,7 @@ internal static class StageComparison
     /// <summary>States each side's capacity and recovery, if the load was made to show them.</summary>
     public static IEnumerable<string> Sentences(PairedRuns model)
     {
-        Findings[] runs = [.. model.Baseline, .. model.Candidate];
+        RunAnalysis[] runs = [.. model.Baseline, .. model.Candidate];
         if (runs.All(run => run.Question == RunQuestion.Capacity))
         {
             MetricOutcome? known = OfAllPairs(model, StageFigures.Capacity);
@@ -28,7 +28,7 @@ internal static class StageComparison
     private static MetricOutcome? OfAllPairs(PairedRuns model, string key) =>
         model.Find(key) is { } row && row.Pairs == model.Pairs ? row : null;
 
-    private static string Capacity(IReadOnlyList<Findings> runs, double? ofTable)
+    private static string Capacity(IReadOnlyList<RunAnalysis> runs, double? ofTable)
     {
         double[] found = [.. runs.Select(StageFigures.CapacityOf).OfType<double>()];
         if (found.Length > 0)
@@ -40,7 +40,7 @@ internal static class StageComparison
         return bounds is [var only] ? only : "not known";
     }
 
-    private static string Recovery(IReadOnlyList<Findings> runs, double? ofTable)
+    private static string Recovery(IReadOnlyList<RunAnalysis> runs, double? ofTable)
     {
         double[] micros = [.. runs.Select(StageFigures.RecoveryMicros).OfType<double>()];
         if (micros.Count(double.IsPositiveInfinity) is > 0 and int down)

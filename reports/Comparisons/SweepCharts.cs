@@ -1,6 +1,7 @@
 using Testbed.Judging;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Comparisons;
 
 /// <summary>
 /// Builds the charts of a sweep: one panel per metric, with the first sweep axis as X and a colour and symbol per side.
@@ -51,7 +52,7 @@ internal static class SweepCharts
 
         // All panels share one legend at the top right.
         LegendEntry[] legend = [.. panels.SelectMany(panel => panel.Legend).Distinct()];
-        return new Chart(name, $"{title}: {CompareText.Title(model)}",
+        return new Chart(name, $"{title}: {ComparisonText.Title(model)}",
             $"{Conditions.Of(model)}; {Runs(model, metrics)}",
             [.. panels.Select((p, i) => p with { Legend = i == Math.Min(columns, panels.Length) - 1 ? legend : [] })],
             columns);

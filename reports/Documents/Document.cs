@@ -1,6 +1,7 @@
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Documents;
 
 /// <summary>
 /// A format-independent report. All strings are plain text, which each writer escapes for its format.

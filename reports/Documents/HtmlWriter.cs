@@ -1,7 +1,9 @@
 using System.Net;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Rendering;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Documents;
 
 /// <summary>
 /// Writes a document as a self-contained HTML page with light and dark themes. An embedded script makes the charts

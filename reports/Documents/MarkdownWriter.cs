@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Testbed.Reports.Text;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Documents;
 
 /// <summary>
 /// Writes a document as Markdown for a pull request. Text is escaped so that GitHub does not turn it into markup,

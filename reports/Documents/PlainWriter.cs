@@ -1,6 +1,7 @@
 using System.Text;
+using Testbed.Reports.Text;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Documents;
 
 /// <summary>Writes a document as plain text for a terminal, without colour codes or control characters.</summary>
 internal sealed class PlainWriter

@@ -1,4 +1,6 @@
-namespace Testbed.Reports;
+using Testbed.Reports.Charts;
+
+namespace Testbed.Reports.Documents;
 
 internal sealed record Column(string Header, IReadOnlyList<string> Cells, bool IsLeft, Media In)
 {

@@ -1,6 +1,6 @@
 using Testbed.Judging;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Gate;
 
 /// <summary>Lists the regressions that a gate ruled out, could not rule out, and did not look for.</summary>
 internal sealed record GateCoverage(
@@ -13,7 +13,7 @@ internal sealed record GateCoverage(
 
     private const int ChecksPerLine = 3;
 
-    public static GateCoverage From(GateFindings gate)
+    public static GateCoverage From(GateResult gate)
     {
         if (gate.Verdict == GateVerdict.Void)
         {
@@ -34,7 +34,7 @@ internal sealed record GateCoverage(
             .GroupBy(o => (model.MetricOf(o).Topic, Condition: ConditionOf(model.MetricOf(o))))
             .Select(same => new MetricGroup(same.Key.Topic, same.Key.Condition, [.. same]))
             .ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
-        CheckFinding[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
+        CheckOutcome[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
         IEnumerable<string> leaks = checks.Where(check => check.State == FailState.Kept).SelectMany(HiddenLeaks);
         return new(
             [.. Bounded(isRuledOut[true]), .. Passed(checks)],
@@ -55,9 +55,9 @@ internal sealed record GateCoverage(
         select (bound < MaxBound ? $"up to {Units.Times(bound)} " : "") + $"worse {each.Topic}{each.Condition}";
 
     /// <summary>Lists the topics whose checks are all clean: events by name, and other checks with a size.</summary>
-    private static IEnumerable<string> Passed(CheckFinding[] checks)
+    private static IEnumerable<string> Passed(CheckOutcome[] checks)
     {
-        ILookup<bool, CheckFinding> isOfEvent = checks.GroupBy(check => check.Metric.Topic)
+        ILookup<bool, CheckOutcome> isOfEvent = checks.GroupBy(check => check.Metric.Topic)
             .Where(topic => topic.All(IsClean))
             .SelectMany(topic => topic, (topic, check) => (topic.First().IsEvent, Check: check))
             .ToLookup(each => each.IsEvent, each => each.Check);
@@ -66,10 +66,10 @@ internal sealed record GateCoverage(
         return events.Chunk(ChecksPerLine).Concat(sizes.Chunk(ChecksPerLine)).Select(few => Units.List(few));
     }
 
-    private static bool IsClean(CheckFinding check) =>
+    private static bool IsClean(CheckOutcome check) =>
         check.Samples is { State: FailState.Kept, IsTooNoisy: false, Beyond: 0 };
 
-    private static IEnumerable<string> HiddenLeaks(CheckFinding check)
+    private static IEnumerable<string> HiddenLeaks(CheckOutcome check)
     {
         if (check.HiddenLeak is { } size)
         {
@@ -82,7 +82,7 @@ internal sealed record GateCoverage(
         }
     }
 
-    private static string Doubt(CheckFinding check)
+    private static string Doubt(CheckOutcome check)
     {
         if (check.IsEvent || check.State == FailState.Open)
         {
@@ -97,7 +97,7 @@ internal sealed record GateCoverage(
     {
         string[] off =
             [.. MetricOptions.OfGate.Where(name => !double.IsFinite(series.Margins.GetValueOrDefault(name)))];
-        List<CheckFinding> missing = [.. series.Checks.Where(check => check.State is null)];
+        List<CheckOutcome> missing = [.. series.Checks.Where(check => check.State is null)];
         if (!model.Soaks.Any() && missing.Exists(IsOfSoak))
         {
             yield return $"the soak round ({Words(missing.Where(IsOfSoak).Select(check => check.Metric.Name))})";
@@ -155,16 +155,16 @@ internal sealed record GateCoverage(
             yield return $"{Words(off)} (switched off)";
         }
 
-        Findings longest = model.Soaks.FirstOrDefault()?.Candidate ?? model.Candidate[0];
+        RunAnalysis longest = model.Soaks.FirstOrDefault()?.Candidate ?? model.Candidate[0];
         yield return $"anything beyond {Units.Seconds(longest.Run.Summary.MeasuredNs / 1e9)} of load and "
             + Units.Count(longest.Run.Summary.Check.AcknowledgedWrites, "write");
 
         bool Lacks(string option, Func<Metric, bool> isCovered) =>
             !off.Contains(option) && !series.Deciding.Select(model.MetricOf).Any(isCovered);
 
-        bool IsOfSoak(CheckFinding check) => check.Samples.Round == model.KindFor(CheckScope.Soak).Name;
+        bool IsOfSoak(CheckOutcome check) => check.Samples.Round == model.KindFor(CheckScope.Soak).Name;
 
-        static bool IsOfKill(CheckFinding check) => check.Metric.Check!.Scope == CheckScope.FollowerKill;
+        static bool IsOfKill(CheckOutcome check) => check.Metric.Check!.Scope == CheckScope.FollowerKill;
     }
 
     private static string Words(IEnumerable<string> names) => Units.List(Topics(names));

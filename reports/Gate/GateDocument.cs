@@ -1,7 +1,11 @@
 using Testbed.Judging;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Gate;
 
 /// <summary>The report of a gate.</summary>
 internal static class GateDocument
@@ -18,7 +22,7 @@ internal static class GateDocument
     /// </summary>
     private const double MaxDetectable = 9;
 
-    public static Document Of(GateFindings gate) => new("Performance gate", GateHeadline.Sentence(gate))
+    public static Document Of(GateResult gate) => new("Performance gate", GateHeadline.Sentence(gate))
     {
         Remarks = [.. Explanations(gate), .. gate.Remarks],
         Blocks =
@@ -32,9 +36,9 @@ internal static class GateDocument
     };
 
     /// <summary>Builds the HTML report: the gate's verdict and regression charts, followed by the comparison.</summary>
-    public static Document Page(GateFindings gate, PairedRuns model)
+    public static Document Page(GateResult gate, PairedRuns model)
     {
-        Block[] chart = GateLead.ChartOf(gate, model) is { } leads ? [new ChartBlock(leads)] : [];
+        Block[] chart = GateEvidence.ChartOf(gate, model) is { } leads ? [new ChartBlock(leads)] : [];
         Manifest first = model.Baseline[0].Run.Manifest;
         ComparisonModel comparison = ComparisonModel.Of(model);
         IEnumerable<SweepMetric> others = comparison.Metrics.Where(row => !row.Metric.IsMixture)
@@ -65,13 +69,13 @@ internal static class GateDocument
     }
 
     /// <summary>Returns the <c>run</c> command that reproduces a regression, or null if there is none.</summary>
-    public static string? Command(GateFindings gate) =>
-        GateLead.Of(gate) is [var first, ..] ? first.Command(gate.Candidate) : null;
+    public static string? Command(GateResult gate) =>
+        GateEvidence.Of(gate) is [var first, ..] ? first.Command(gate.Candidate) : null;
 
     /// <summary>
     /// Renders the report for a pull request. The title is included because a comment has no other context.
     /// </summary>
-    public static string Markdown(GateFindings gate)
+    public static string Markdown(GateResult gate)
     {
         Document document = Of(gate);
         string text = MarkdownWriter.Write(document with { Answer = $"{document.Title}: {document.Answer}" });
@@ -82,7 +86,7 @@ internal static class GateDocument
     /// Returns a test case for each counted operation, primary metric, soak check and threshold, and one for the
     /// verdict.
     /// </summary>
-    public static IReadOnlyList<JUnitCase> Cases(GateFindings gate)
+    public static IReadOnlyList<JUnitCase> Cases(GateResult gate)
     {
         List<JUnitCase> cases = [];
         foreach (OperationCost cost in gate.Counted?.Costs ?? [])
@@ -106,11 +110,11 @@ internal static class GateDocument
         return cases;
     }
 
-    private static LabelledList HowToSee(GateFindings gate) => Command(gate) is not { } command ? new() : new(
+    private static LabelledList HowToSee(GateResult gate) => Command(gate) is not { } command ? new() : new(
         new Labelled("next", "This command runs only the candidate; repeat it with the baseline as --node-program."),
         new Labelled("command", command) { IsCommand = true });
 
-    private static LabelledList Coverage(GateFindings gate)
+    private static LabelledList Coverage(GateResult gate)
     {
         GateCoverage coverage = GateCoverage.From(gate);
         return new LabelledList(
@@ -118,7 +122,7 @@ internal static class GateDocument
             new Labelled("not measured", coverage.NotMeasured));
     }
 
-    private static IEnumerable<string> Explanations(GateFindings gate)
+    private static IEnumerable<string> Explanations(GateResult gate)
     {
         if (gate.Cause is { } cause)
         {
@@ -126,7 +130,7 @@ internal static class GateDocument
         }
 
         GateSeries series = gate.Series;
-        CheckFinding[] failed = [.. series.Checks.Where(check => check.State == FailState.Failed)];
+        CheckOutcome[] failed = [.. series.Checks.Where(check => check.State == FailState.Failed)];
         if (Array.Find(failed, check => check.IsEvent)?.Example.Candidate.Run.Summary is { } wrong)
         {
             yield return $"In run {wrong.RunId} of the candidate: {wrong.VerdictReason}";
@@ -138,7 +142,7 @@ internal static class GateDocument
         }
     }
 
-    private static Table CostTable(GateFindings gate) => Table.Of(gate.Costs.Take(MaxCosts))
+    private static Table CostTable(GateResult gate) => Table.Of(gate.Costs.Take(MaxCosts))
         .Text("operation", c => c.Title)
         .Text("counter", c => c.Counter)
         .Number("baseline", c => Units.Three(c.Baseline))
@@ -156,7 +160,7 @@ internal static class GateDocument
         .Verdict("verdict", WordOf, ToneOf);
 
     /// <summary>Charts the first deciding metrics, regressions first, with the gate's intervals and verdicts.</summary>
-    private static Chart Ratios(GateFindings gate, ComparisonModel model)
+    private static Chart Ratios(GateResult gate, ComparisonModel model)
     {
         IEnumerable<RowResult> results =
             from outcome in gate.Deciding
@@ -172,10 +176,10 @@ internal static class GateDocument
         outcome is { RulesOutRegression: true, Verdict: not MetricVerdict.Better };
 
     private static string WordOf(MetricOutcome outcome) =>
-        IsWithin(outcome) ? "within" : CompareText.Word(outcome.Verdict);
+        IsWithin(outcome) ? "within" : ComparisonText.Word(outcome.Verdict);
 
     private static Tone ToneOf(MetricOutcome outcome) =>
-        IsWithin(outcome) ? Tone.Blue : CompareText.VerdictTone(outcome);
+        IsWithin(outcome) ? Tone.Blue : ComparisonText.VerdictTone(outcome);
 
     private static Table CheckTable(GateSeries series) => Table.Of(series.Checks.Where(each => each.State is not null))
         .Text("check", each => MetricOptions.ListOf([each.Metric.Name]))
@@ -185,7 +189,7 @@ internal static class GateDocument
         .Number("pairs beyond", each => $"{each.Samples.Beyond} of {each.Values.Count}")
         .Verdict("verdict", each => each.Word, ToneOf);
 
-    private static Tone ToneOf(CheckFinding check) => check.Samples switch
+    private static Tone ToneOf(CheckOutcome check) => check.Samples switch
     {
         { State: FailState.Failed } => Tone.Vermilion,
         { State: FailState.Kept, IsTooNoisy: false } => Tone.Blue,
@@ -209,7 +213,7 @@ internal static class GateDocument
         double share => Units.WholePercent(share),
     };
 
-    private static IEnumerable<string> Facts(GateFindings gate)
+    private static IEnumerable<string> Facts(GateResult gate)
     {
         yield return $"store: {gate.Store}, {gate.Setting}";
         yield return $"baseline: {Build(gate.Baseline)}";
@@ -243,7 +247,7 @@ internal static class GateDocument
             yield return $"limit: {GateHeadline.Kept(threshold)}";
         }
 
-        if (GateLead.Of(gate).Count > 0)
+        if (GateEvidence.Of(gate).Count > 0)
         {
             yield return "charts: the gate's index.html shows the regressions";
         }

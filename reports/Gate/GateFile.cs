@@ -1,6 +1,8 @@
+using System.Text.Json.Serialization;
 using Testbed.Judging;
+using Testbed.Reports.Comparisons;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Gate;
 
 internal sealed record GateFile
 {
@@ -12,7 +14,7 @@ internal sealed record GateFile
     /// <summary>The verdict as a sentence.</summary>
     public required string Sentence { get; init; }
 
-    /// <inheritdoc cref="GateFindings.Remarks"/>
+    /// <inheritdoc cref="GateResult.Remarks"/>
     public required IReadOnlyList<string> Remarks { get; init; }
 
     public required GateCoverage Coverage { get; init; }
@@ -55,7 +57,7 @@ internal sealed record GateFile
 
     public required double BudgetSeconds { get; init; }
 
-    public static GateFile Of(GateFindings gate) => new()
+    public static GateFile Of(GateResult gate) => new()
     {
         Verdict = gate.Verdict.ToString().ToLowerInvariant(), Sentence = GateHeadline.WithCause(gate),
         Remarks = [.. gate.Remarks], Coverage = GateCoverage.From(gate),
@@ -80,7 +82,7 @@ internal sealed record GateMetric(
     public static GateMetric Of(Metric metric, MetricOutcome outcome) => new(
         metric.Name, metric.Key, Units.Finite(outcome.BaselineMedian), Units.Finite(outcome.CandidateMedian),
         outcome.Ratio, outcome.RatioInterval?.Low, outcome.RatioInterval?.High, outcome.Detectable,
-        CompareText.Word(outcome.Verdict));
+        ComparisonText.Word(outcome.Verdict));
 }
 
 /// <summary>A check of <c>gate.json</c>, with medians over its pairs.</summary>
@@ -88,7 +90,12 @@ internal sealed record GateCheck(
     string Name, double? Baseline, double? Candidate, double? Limit, double Margin, int Pairs, int PairsBeyond,
     string Verdict)
 {
-    public static GateCheck Of(CheckFinding outcome) => new(
+    public static GateCheck Of(CheckOutcome outcome) => new(
         outcome.Metric.Name, outcome.Baseline, Units.Finite(outcome.Candidate), outcome.Limit,
         outcome.Samples.Rule?.Margin ?? 0, outcome.Values.Count, outcome.Samples.Beyond, outcome.Word);
 }
+
+[JsonSourceGenerationOptions(
+    WriteIndented = true, NewLine = "\n", PropertyNamingPolicy = JsonKnownNamingPolicy.SnakeCaseLower)]
+[JsonSerializable(typeof(GateFile))]
+internal sealed partial class GateJson : JsonSerializerContext;

@@ -1,23 +1,24 @@
 using Testbed.Judging;
+using Testbed.Reports.Comparisons;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Gate;
 
 /// <summary>States a gate's verdict in one sentence.</summary>
 internal static class GateHeadline
 {
     private const int MaxFindings = 3;
 
-    public static string Sentence(GateFindings gate) =>
+    public static string Sentence(GateResult gate) =>
         gate.Verdict == GateVerdict.Passed ? Reason(gate) : $"{Word(gate)}: {Reason(gate)}";
 
     /// <summary>Returns the sentence with its cause, for formats that have no second line.</summary>
-    public static string WithCause(GateFindings gate) =>
+    public static string WithCause(GateResult gate) =>
         gate.Cause is null ? Sentence(gate) : $"{Sentence(gate)}: {gate.Cause}";
 
-    public static string Word(GateFindings gate) =>
+    public static string Word(GateResult gate) =>
         gate.Verdict == GateVerdict.Missed ? "LIMIT MISSED" : gate.Verdict.ToString().ToUpperInvariant();
 
-    public static string Reason(GateFindings gate) => gate.Verdict switch
+    public static string Reason(GateResult gate) => gate.Verdict switch
     {
         GateVerdict.Passed when gate.Reason is string why => $"no regression: {why}",
         GateVerdict.Passed => $"no regression found in {Units.Count(gate.Series.RoundCount, "round")}",
@@ -33,14 +34,14 @@ internal static class GateHeadline
     {
         if (outcome.Ratio is null)
         {
-            return FailFinding.Change(outcome);
+            return RuleOutcome.Change(outcome);
         }
 
         string change = $"{outcome.Metric.Label} {Units.Times(outcome.Ratio)}";
         return outcome.DecidingInterval is null ? change : $"{change} ({IntervalText(outcome)})";
     }
 
-    public static string IntervalText(MetricOutcome outcome) => CompareText.Range(outcome.DecidingInterval);
+    public static string IntervalText(MetricOutcome outcome) => ComparisonText.Range(outcome.DecidingInterval);
 
     public static string Kept(GateThreshold threshold)
     {
@@ -49,7 +50,7 @@ internal static class GateHeadline
         return $"{threshold.Limit}, met by {threshold.Runs - threshold.Missed} of {runs} runs of the candidate{unjudged}";
     }
 
-    private static string Doubt(GateFindings gate) => gate.Doubt switch
+    private static string Doubt(GateResult gate) => gate.Doubt switch
     {
         GateDoubt.TooFewRounds when gate.Series.Pairs >= SeriesJudge.MinGateRounds =>
             "time ran out before every kind of round had enough pairs for a verdict; increase --budget",
@@ -69,7 +70,7 @@ internal static class GateHeadline
         $"the candidate overloaded the machine in {Units.Count(blamed.CandidateOnly, "discarded round")}, and the "
         + $"baseline in {blamed.Baseline}; raise --max-lag to count such rounds";
 
-    private static string List(GateFindings gate, Func<MetricOutcome, bool> isListed, FailState state)
+    private static string List(GateResult gate, Func<MetricOutcome, bool> isListed, FailState state)
     {
         string[] all =
         [

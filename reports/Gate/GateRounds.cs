@@ -1,7 +1,7 @@
 using Testbed.Judging;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Gate;
 
 /// <summary>Builds <c>rounds.csv</c>, which holds the samples behind a gate's verdict.</summary>
 internal static class GateRounds

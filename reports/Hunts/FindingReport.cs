@@ -1,8 +1,12 @@
 using System.Globalization;
 using Testbed.Checker;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Hunts;
 
 /// <summary>Renders a finding as an HTML page, and as Markdown for a bug report.</summary>
 public static class FindingReport
@@ -16,10 +20,10 @@ public static class FindingReport
     {
         ArgumentNullException.ThrowIfNull(finding);
         (Manifest m, Summary summary) = (finding.Run.Manifest, finding.Run.Summary);
-        Findings findings = new(finding.Run);
+        RunAnalysis analysis = new(finding.Run);
         Document document = new($"A finding in {m.SystemFacts.Title}", Sentence(finding))
         {
-            Subtitle = $"{Version(m)} · {m.StartedUtc}", Word = findings.Standing.Word, Look = Look.Bad,
+            Subtitle = $"{Version(m)} · {m.StartedUtc}", Word = analysis.Status.Word, Look = Look.Bad,
             Blocks =
             [
                 .. Brief(finding),
@@ -28,11 +32,11 @@ public static class FindingReport
                 new Section("Sequence of events",
                     new Listing("times are seconds since the load began; only the rarest log lines are shown, timestamped when the harness read them; "
                         + "a value such as 1.35 is the 35th value from writer 1",
-                        string.Join('\n', Events(finding, findings.Clock)))),
-                new ChartBlock(TimelineChart.Build(findings)),
+                        string.Join('\n', Events(finding, analysis.Clock)))),
+                new ChartBlock(TimelineChart.Build(analysis)),
                 new Section("How to reproduce",
                     new Paragraphs([$"Run this in the finding's directory, with Testbed {m.Versions.GetValueOrDefault("testbed")}. "
-                        + $"If the failure recurs, the run is {findings.Standing.Word} again."]),
+                        + $"If the failure recurs, the run is {analysis.Status.Word} again."]),
                     new LabelledList(
                         new Labelled("install", finding.Install is { } how ? [how] : []), new Labelled("needs", finding.Needs),
                         new Labelled("command", finding.Command) { IsCommand = true })),
@@ -87,7 +91,7 @@ public static class FindingReport
         Manifest m = finding.Run.Manifest;
         Summary summary = finding.Run.Summary;
         Recurrence recurrence = finding.Recurrence;
-        ReportClock clock = new Findings(finding.Run).Clock;
+        ReportClock clock = new RunAnalysis(finding.Run).Clock;
         List<PromiseFinding> broken = [.. summary.Promises.Where(each => each is { IsPromised: true, Held: false })];
         List<Reaction> reactions = [.. (summary.Reactions ?? []).Where(each => each.Kind != ReactionKind.Healed)];
         if (finding.Example?.Violation.Kind is ViolationKind.LostAcknowledgedWrite or ViolationKind.LostDelete)

@@ -1,4 +1,7 @@
-namespace Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
+
+namespace Testbed.Reports.Hunts;
 
 /// <summary>Reports which scenarios a hunt's conclusive runs covered, and which they missed.</summary>
 internal static class HuntCoverage

@@ -1,7 +1,9 @@
 using System.Text.RegularExpressions;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Hunts;
 
 /// <summary>Renders the summary of a hunt: its findings, its coverage and the skipped tests.</summary>
 public static class HuntReport

@@ -1,7 +1,7 @@
 using Testbed.Checker;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Hunts;
 
 public enum HuntOutcome
 {

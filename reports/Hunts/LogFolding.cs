@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Testbed.Reports.Text;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Hunts;
 
 /// <summary>Selects the log lines to show in a finding. Rare lines are kept, and repeated ones are collapsed.</summary>
 public static partial class LogFolding

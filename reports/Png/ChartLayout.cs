@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Png;
 
 /// <summary>A rectangle in CSS pixels.</summary>
 internal readonly record struct Rect(double Left, double Top, double Right, double Bottom)

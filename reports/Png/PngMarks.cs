@@ -1,6 +1,7 @@
 using ScottPlot;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Png;
 
 /// <summary>Draws marks with the plotting library.</summary>
 internal static class PngMarks

@@ -1,8 +1,11 @@
 using ScottPlot;
 using ScottPlot.TickGenerators;
 using SkiaSharp;
+using Testbed.Reports.Charts;
+using Palette = Testbed.Reports.Charts.Palette;
+using Tick = Testbed.Reports.Charts.Tick;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Png;
 
 /// <summary>
 /// Renders charts as PNG images without a display. ScottPlot draws the axes and data, and Skia draws the titles and

@@ -1,7 +1,9 @@
 using System.Globalization;
 using System.Xml.Linq;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Text;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Png;
 
 /// <summary>
 /// Writes the lines and texts of a chart as a standalone SVG file, in the layout of its PNG. The page's SVG needs the

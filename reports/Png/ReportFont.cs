@@ -3,7 +3,7 @@ using System.Text;
 using ScottPlot;
 using SkiaSharp;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Png;
 
 /// <summary>
 /// Provides the embedded Inter font, so that charts look the same even on a machine with no fonts installed. The

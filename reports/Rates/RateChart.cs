@@ -1,6 +1,7 @@
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rates;
 
 /// <summary>Charts latency against offered rate, marking the thresholds and the highest passing rate.</summary>
 internal static class RateChart
@@ -19,11 +20,11 @@ internal static class RateChart
     ];
 
     /// <summary>Builds the chart, with one panel for each phase that has a threshold.</summary>
-    public static Chart Build(RateFindings search) => new(
+    public static Chart Build(RateSearchResult search) => new(
         "find-rate", ChartNames.Sentence(RateDocument.Headline(search)), RunWords.Setting(search.Manifest),
         [.. search.Phases.Select(phase => Over(search, phase))]);
 
-    private static Panel Over(RateFindings search, string phase)
+    private static Panel Over(RateSearchResult search, string phase)
     {
         double[] bounds =
         [
@@ -69,7 +70,7 @@ internal static class RateChart
     /// Returns each run's latency, sorted by rate. Omits infinite latencies and runs that could not offer the full
     /// load.
     /// </summary>
-    private static (double Rate, double Micros)[] PointsOf(RateFindings search, string phase, string chart)
+    private static (double Rate, double Micros)[] PointsOf(RateSearchResult search, string phase, string chart)
     {
         IEnumerable<(double Rate, double Micros)> points = search.Runs
             .Where(run => run.Result != RateResult.Overloaded)

@@ -1,10 +1,14 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rates;
 
 internal static class RateDocument
 {
-    public static string Headline(RateFindings search)
+    public static string Headline(RateSearchResult search)
     {
         string thresholds = string.Join(" and ", search.Asked)
             + (search.Phases.Contains(PhaseNames.Degraded) ? ", healthy and with nodes down" : "");
@@ -19,7 +23,7 @@ internal static class RateDocument
         return search.Ended is string why ? $"stopped early because {why}; so far: {answer}" : answer;
     }
 
-    public static Document Of(RateFindings search)
+    public static Document Of(RateSearchResult search)
     {
         Manifest m = search.Manifest;
         return new Document(
@@ -51,7 +55,7 @@ internal static class RateDocument
     }
 
     /// <summary>Returns the CSV rows of latency by offered rate.</summary>
-    public static IEnumerable<RateRow> Rows(RateFindings search) =>
+    public static IEnumerable<RateRow> Rows(RateSearchResult search) =>
         from run in search.Runs.OrderBy(run => run.Rate)
         from operation in run.Summary.Operations
         where search.Phases.Contains(operation.Phase) && operation.Offered > 0
@@ -66,9 +70,9 @@ internal static class RateDocument
     public static double? LatencyOf(Summary run, string phase, string metric) =>
         ThresholdMetrics.Find(metric)?.Of(run, phase).Value;
 
-    private static Table Runs(RateFindings search) => Table.Of(search.Runs.OrderBy(run => run.Rate))
+    private static Table Runs(RateSearchResult search) => Table.Of(search.Runs.OrderBy(run => run.Rate))
         .Number("rate", run => Units.Rate(run.Rate))
-        .Verdict("result", run => Word(run.Result) + FaultSentences.Doubt(run.Summary.IsDisturbed),
+        .Verdict("result", run => Word(run.Result) + NoiseText.Doubt(run.Summary.IsDisturbed),
             run => run.Result == RateResult.Met ? Tone.Green : Tone.Vermilion)
         .Each(search.Phases, (table, phase) => table.Each(["reads", "writes"], (_, kind) => table.Number(
             $"{kind} p99" + (phase == PhaseNames.Measured ? "" : " in " + phase),
@@ -78,7 +82,7 @@ internal static class RateDocument
     /// <summary>
     /// Describes the CPU cost at the highest passing rate, or at the lowest rate tried if none passed.
     /// </summary>
-    private static IReadOnlyList<string> Costs(RateFindings search)
+    private static IReadOnlyList<string> Costs(RateSearchResult search)
     {
         double? rate = search.Met ?? search.Missed;
         Summary[] runs = [.. search.Runs.Where(run => run.Rate == rate).Select(run => run.Summary)];
@@ -86,7 +90,7 @@ internal static class RateDocument
             ? [$"per operation at {Units.Rate(rate)}: {string.Join(", ", NoiseText.Costs(runs))}"] : [];
     }
 
-    private static string TooHigh(RateFindings search, double rate) => Units.Rate(rate)
+    private static string TooHigh(RateSearchResult search, double rate) => Units.Rate(rate)
         + (search.Runs.Where(run => run.Rate == rate).All(run => run.Result == RateResult.Overloaded)
             ? " could not be offered in full" : " does not");
 

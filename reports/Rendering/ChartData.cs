@@ -1,6 +1,7 @@
 using System.Globalization;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rendering;
 
 /// <summary>
 /// Serializes the plotted values of a chart's lines and bars as JSON for the page script. The JSON contains no labels;

@@ -2,9 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Testbed.Checker;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rendering;
 
 /// <summary>
 /// Draws a cycle of transactions as SVG boxes in two columns, clockwise from the top left. The steps that form an edge

@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rendering;
 
 /// <summary>
 /// Renders a panel's marks as SVG. Lines and boxes use a coordinate system that the browser stretches to the available

@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rendering;
 
 /// <summary>
 /// Builds SVG path data with relative integer coordinates, which take half the space of absolute ones.

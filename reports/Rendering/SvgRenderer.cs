@@ -1,8 +1,9 @@
 using System.Globalization;
 using System.Net;
 using System.Text;
+using Testbed.Reports.Charts;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Rendering;
 
 /// <summary>
 /// Renders charts for the HTML page. Each panel has an HTML title and legend, and an SVG that fills the available

@@ -1,4 +1,6 @@
-namespace Testbed.Reports;
+using Testbed.Reports.Charts;
+
+namespace Testbed.Reports.Rendering;
 
 /// <summary>Gives CSS classes to the labels that do not fit, which hide them on narrow screens or on all.</summary>
 internal sealed class TextRow

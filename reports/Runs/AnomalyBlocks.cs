@@ -1,6 +1,7 @@
+using Testbed.Reports.Documents;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>Builds the report blocks for transaction anomalies.</summary>
 internal static class AnomalyBlocks

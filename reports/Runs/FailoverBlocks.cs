@@ -1,29 +1,31 @@
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>Lists the failovers of <c>--failovers</c>.</summary>
 internal static class FailoverBlocks
 {
     /// <summary>If there are too many for the table, it shows those with the most losses and longest outages.</summary>
-    public static Section Of(Findings findings, int maxRows, bool isBrief = false)
+    public static Section Of(RunAnalysis analysis, int maxRows, bool isBrief = false)
     {
         Media detail = isBrief ? Media.Page : Media.All;
-        IReadOnlyList<Incident> all = findings.Series is null ? [] : findings.Failovers;
+        IReadOnlyList<Incident> all = analysis.Series is null ? [] : analysis.Failovers;
         IEnumerable<Incident> shown = all
             .OrderByDescending(each => !each.IsCompletedFailover)
             .ThenByDescending(each => (each.App?.Outcome, each.LostWrites, each.WritesDownNs))
             .Take(maxRows).OrderBy(each => each.Number);
         Table rows = Table.Of(shown).Text("failover", each => Units.Count(each.Number))
-            .Number("at", each => Units.Seconds(findings.Clock.Seconds(each.StartNs)), Media.Page)
-            .Text("from", each => NodeNames.Short(findings.Run, each.Primary))
-            .Text("to", each => Successor(each, findings.Run))
+            .Number("at", each => Units.Seconds(analysis.Clock.Seconds(each.StartNs)), Media.Page)
+            .Text("from", each => NodeNames.Short(analysis.Run, each.Primary))
+            .Text("to", each => Successor(each, analysis.Run))
             .Number("seen after", each => After(each, each.TakeoverNs), Media.Page)
             .Number("downtime", WritesDown)
             .Number("longest piece", LongestPiece, detail)
             .Number("app downtime", each => AppWords.Down(each.App))
             .Text("app back", each => AppWords.Outcome(each.App))
-            .Number(findings.Run.Summary.App is null ? "lost writes" : "harness lost", each => Lost(each, findings))
+            .Number(analysis.Run.Summary.App is null ? "lost writes" : "harness lost", each => Lost(each, analysis))
             .Number("rejoined after", each => After(each, each.RejoinedNs), detail);
         string[] remarks = all.Count <= maxRows ? []
             : [$"these are the worst {Units.Count(maxRows)} of {Units.Count(all.Count)}; failovers.csv has all"];
@@ -50,10 +52,10 @@ internal static class FailoverBlocks
     private static string WritesDown(Incident failover) =>
         IncidentText.WritesDown(failover) + (failover is { WriteOutages: [], WritesDownNs: not null } ? " (longest wait)" : "");
 
-    private static string Lost(Incident failover, Findings findings) => failover.LostWrites switch
+    private static string Lost(Incident failover, RunAnalysis analysis) => failover.LostWrites switch
     {
         null => "",
-        long lost when findings.Run.Summary.Check.IsLossExact => Units.Count(lost),
+        long lost when analysis.Run.Summary.Check.IsLossExact => Units.Count(lost),
         0 => "none seen",
         long lost => "at least " + Units.Count(lost),
     };

@@ -1,6 +1,8 @@
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>The tables of a run's operations: their outcomes and latencies, in all and by phase.</summary>
 internal static class OperationBlocks
@@ -11,58 +13,58 @@ internal static class OperationBlocks
     /// <summary>The percentiles that fit into 80 columns.</summary>
     private static readonly LatencyPoint[] ShortPercentiles = [LatencyPoint.P50, LatencyPoint.P99, LatencyPoint.P999];
 
-    public static Section Of(Findings findings)
+    public static Section Of(RunAnalysis analysis)
     {
-        OperationSummary[] byPhase = [.. LoadPhaseText.Rows(findings), .. findings.Phases.SelectMany(findings.Ordered)];
+        OperationSummary[] byPhase = [.. LoadPhaseText.Rows(analysis), .. analysis.Phases.SelectMany(analysis.Ordered)];
         return new Section("Operations",
         [
-            .. Tables(findings, Percentiles, [.. PhasesOf(findings).Select(phase => new PhaseGroup(phase, [phase]))]),
+            .. Tables(analysis, Percentiles, [.. PhasesOf(analysis).Select(phase => new PhaseGroup(phase, [phase]))]),
             new LabelledList(
-                new Labelled("network", [.. NetworkText.Lines(findings), .. PoolText.RoundTrip(findings.Run.Summary)]),
-                new Labelled("pool wait", PoolText.Wait(findings.Run.Summary)),
-                StageBlocks.Retries(findings),
-                new Labelled("requests", RequestText.Lines(findings.Run.Summary)),
-                LoadPhaseText.Line(findings)),
+                new Labelled("network", [.. NetworkText.Lines(analysis), .. PoolText.RoundTrip(analysis.Run.Summary)]),
+                new Labelled("pool wait", PoolText.Wait(analysis.Run.Summary)),
+                StageBlocks.Retries(analysis),
+                new Labelled("requests", RequestText.Lines(analysis.Run.Summary)),
+                LoadPhaseText.Line(analysis)),
             Section.Appendix("Details by phase", Outcomes(Table.Of(byPhase).Text("phase", o => o.Phase), Percentiles)),
         ]);
     }
 
     /// <summary>Shows three periods in place of the five phases. The middle one has the worst figures.</summary>
-    public static Block[] ForScreen(Findings findings)
+    public static Block[] ForScreen(RunAnalysis analysis)
     {
-        IEnumerable<PhaseGroup> groups = PhasesOf(findings).GroupBy(phase => phase switch
+        IEnumerable<PhaseGroup> groups = PhasesOf(analysis).GroupBy(phase => phase switch
         {
             PhaseNames.Steady => "before",
             PhaseNames.Recovered => "after",
             _ => "during, at worst",
         }).Select(same => new PhaseGroup(same.Key, [.. same]));
-        return Tables(findings, ShortPercentiles, [.. groups]);
+        return Tables(analysis, ShortPercentiles, [.. groups]);
     }
 
-    private static string[] PhasesOf(Findings findings) =>
-        findings.Phases.Where(PhaseNames.IsMeasured).ToArray() is { Length: > 1 } phases ? phases : [];
+    private static string[] PhasesOf(RunAnalysis analysis) =>
+        analysis.Phases.Where(PhaseNames.IsMeasured).ToArray() is { Length: > 1 } phases ? phases : [];
 
-    private static Block[] Tables(Findings findings, LatencyPoint[] percentiles, PhaseGroup[] groups) =>
+    private static Block[] Tables(RunAnalysis analysis, LatencyPoint[] percentiles, PhaseGroup[] groups) =>
     [
-        new Paragraphs(findings.Total.Count == 0 ? ["No operation was measured."] : []),
-        Outcomes(Table.Of(findings.Total), percentiles),
-        ByPhase(findings, groups),
-        new Paragraphs(groups.SelectMany(each => each.Phases).Any(findings.IsDisturbed)
+        new Paragraphs(analysis.Total.Count == 0 ? ["No operation was measured."] : []),
+        Outcomes(Table.Of(analysis.Total), percentiles),
+        ByPhase(analysis, groups),
+        new Paragraphs(groups.SelectMany(each => each.Phases).Any(analysis.IsDisturbed)
             ? ["* disturbed: the machine may have caused these figures, not the store or a fault"] : []),
     ];
 
-    private static Table ByPhase(Findings findings, PhaseGroup[] groups)
+    private static Table ByPhase(RunAnalysis analysis, PhaseGroup[] groups)
     {
         List<(string Name, Func<string[], string> In)> rows =
-            [("goodput", phases => Units.Rate(phases.Min(phase => PhaseValues.Goodput(findings.Run.Summary, phase).Value ?? 0)))];
-        foreach (string operation in findings.Total.Select(total => total.Operation))
+            [("goodput", phases => Units.Rate(phases.Min(phase => PhaseValues.Goodput(analysis.Run.Summary, phase).Value ?? 0)))];
+        foreach (string operation in analysis.Total.Select(total => total.Operation))
         {
             rows.Add(($"{operation} p99", phases => Units.Micros(
-                phases.Max(phase => findings.Of(phase, operation) is { } o ? LatencyPoint.P99.Of(o) : (double?)null))));
+                phases.Max(phase => analysis.Of(phase, operation) is { } o ? LatencyPoint.P99.Of(o) : (double?)null))));
         }
 
         return Table.Of(groups.Length > 0 ? rows : []).Text("phase", row => row.Name).Each(groups, (table, each) =>
-            table.Number(each.Name + (each.Phases.Any(findings.IsDisturbed) ? "*" : ""), row => row.In(each.Phases)));
+            table.Number(each.Name + (each.Phases.Any(analysis.IsDisturbed) ? "*" : ""), row => row.In(each.Phases)));
     }
 
     private static Table Outcomes(Table<OperationSummary> rows, LatencyPoint[] percentiles) => rows

@@ -1,6 +1,8 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>Builds the report sections for consistency guarantees and stale reads.</summary>
 public static class PromiseBlocks

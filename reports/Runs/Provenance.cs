@@ -1,9 +1,11 @@
 using System.Globalization;
 using Testbed.Faults;
 using Testbed.Operations;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>
 /// Builds the closing sections of a report: where the numbers come from, how to read them, and what was not tested.
@@ -26,19 +28,19 @@ internal static class Provenance
 
     /// <summary>Lists the runs of a comparison, each with the configuration that it belongs to.</summary>
     public static Section Runs(
-        IEnumerable<(string Side, Findings Run)> runs, params IReadOnlyList<Block> more) =>
+        IEnumerable<(string Side, RunAnalysis Run)> runs, params IReadOnlyList<Block> more) =>
         new("Runs",
         [
             .. more,
             Table.Of(runs).Text("run", r => r.Run.Run.Manifest.RunId).Text("side", r => r.Side)
-                .Text("verdict", r => r.Run.Standing.Word + FaultSentences.Doubt(r.Run.Run.Summary.IsDisturbed))
+                .Text("verdict", r => r.Run.Status.Word + NoiseText.Doubt(r.Run.Run.Summary.IsDisturbed))
                     .Number("load", r => RunWords.Load(r.Run.Run.Manifest))
                 .Number("goodput", r => Units.Rate(r.Run.Goodput))
                     .Number("lost writes", r => LossText.Count(r.Run))
                 .Number("seed", r => r.Run.Run.Manifest.Seed.ToString(CultureInfo.InvariantCulture)),
         ]) { In = Media.Page };
 
-    public static Section NotTested(IEnumerable<Findings> runs) =>
+    public static Section NotTested(IEnumerable<RunAnalysis> runs) =>
         new("What was not tested",
             new Paragraphs([.. Untested([.. runs.Select(r => r.Run)])], ParagraphStyle.Bullets))
         {
@@ -52,7 +54,7 @@ internal static class Provenance
         $"0 s is the start of measurement, {Units.Seconds(clock.OriginSeconds)} after the run began; "
         + "warm-up times are negative. Times in the run's files are relative to the start of the run.";
 
-    public static IEnumerable<string> Terms(IEnumerable<Findings> runs) =>
+    public static IEnumerable<string> Terms(IEnumerable<RunAnalysis> runs) =>
     [
         "Latency is measured from an operation's intended start, so an outage shows as latency and not as "
         + "fewer samples; service time is measured from the actual start. Percentiles cover all operations, and read "

@@ -1,6 +1,9 @@
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 internal static class RunDocument
 {
@@ -10,7 +13,7 @@ internal static class RunDocument
 
     public static Document Of(RunData run, bool withCharts = true)
     {
-        Findings findings = new(run);
+        RunAnalysis analysis = new(run);
         Manifest m = run.Manifest;
         Summary summary = run.Summary;
 
@@ -18,59 +21,59 @@ internal static class RunDocument
         bool isProof = summary.Causes.All(cause => cause.Kind != CauseKind.NeverSucceeded);
         Section promises = PromiseBlocks.Promises(
             [.. summary.Promises.Where(each => isProof || each.Held != true)
-                .Select(each => LossText.Qualified(each, findings))]);
-        bool arePromisesNews =
+                .Select(each => LossText.Qualified(each, analysis))]);
+        bool arePromisesNotable =
             summary.Promises.Any(each => each is { Held: false } or { IsPromised: true, Held: null });
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
-        RunHeadline headline = RunHeadline.Of(findings);
-        string?[] remarks = [findings.Shortened, .. NoiseText.Cautions(summary)];
+        RunHeadline headline = RunHeadline.Of(analysis);
+        string?[] remarks = [analysis.Shortened, .. NoiseText.Cautions(summary)];
         Block[] charts = Draw(DetailCharts);
         Block counterexample = Counterexample(run);
         Block reactions = Reactions(summary.Reactions ?? []);
-        Block newsOfPromises = promises with { In = arePromisesNews ? Media.All : Media.Brief };
-        Block tiles = RunTiles.Of(findings);
-        bool hasQuestion = findings.Question != RunQuestion.None;
+        Block notablePromises = promises with { In = arePromisesNotable ? Media.All : Media.Brief };
+        Block tiles = RunTiles.Of(analysis);
+        bool hasQuestion = analysis.Question != RunQuestion.None;
         Block[] answer = hasQuestion ? [tiles, .. Draw(AnswerCharts)] : [];
         Block[] figures =
         [
             new Section("Thresholds", Limits(summary)),
             tiles with { In = hasQuestion ? Media.None : Media.Page },
-            new Paragraphs(SummaryTerms.Counts(findings), ParagraphStyle.Notes) { In = Media.Page },
+            new Paragraphs(SummaryTerms.Counts(analysis), ParagraphStyle.Notes) { In = Media.Page },
         ];
 
         // After an outage, the reader wants its length and its losses first, and then the timeline.
-        int timelines = findings.Question == RunQuestion.Faults ? 0 : 1;
-        Block[] first = findings.Outages.Count == 0
-            ? [counterexample, reactions, Setting(findings), newsOfPromises, .. figures, .. charts]
+        int timelines = analysis.Question == RunQuestion.Faults ? 0 : 1;
+        Block[] first = analysis.Outages.Count == 0
+            ? [counterexample, reactions, Setting(analysis), notablePromises, .. figures, .. charts]
             :
             [
-                Setting(findings), OutageBlocks.Of(findings, MaxSentences), reactions, .. figures,
-                .. charts.Take(timelines), counterexample, newsOfPromises, .. charts.Skip(timelines),
+                Setting(analysis), OutageBlocks.Of(analysis, MaxSentences), reactions, .. figures,
+                .. charts.Take(timelines), counterexample, notablePromises, .. charts.Skip(timelines),
             ];
         return new Document($"{RunWords.Store(m)}, {RunWords.Workload(m)}", headline.Answer)
         {
             Subtitle = string.Join(" · ", subtitle.OfType<string>()),
-            Word = findings.Standing.Word, Look = findings.Standing.Look, NeedsWord = true,
+            Word = analysis.Status.Word, Look = analysis.Status.Look, NeedsWord = true,
             IsAnswerLarge = true, Facts = headline.Facts, Next = headline.Next,
-            HasReservation = findings.Standing.Look == Look.Good && HasReservation(findings),
+            HasReservation = analysis.Status.Look == Look.Good && HasReservation(analysis),
             Remarks = [.. remarks.OfType<string>()],
             Blocks =
             [
                 .. answer,
-                FailoverBlocks.Of(findings, MaxFaultRows),
-                StageBlocks.Of(findings) with { In = Media.Page },
+                FailoverBlocks.Of(analysis, MaxFaultRows),
+                StageBlocks.Of(analysis) with { In = Media.Page },
                 .. first,
-                StageBlocks.Of(findings) with { In = Media.Brief },
-                OperationBlocks.Of(findings),
+                StageBlocks.Of(analysis) with { In = Media.Brief },
+                OperationBlocks.Of(analysis),
                 PromiseBlocks.Staleness(summary.Staleness),
                 new Section("Cache", new LabelledList(Cache(run, MaxSentences))),
-                Faults(findings),
-                promises with { In = arePromisesNews ? Media.None : Media.Page },
-                new Section("Correctness and cost", Correctness(findings)),
-                Nodes(findings, summary, m.SystemFacts),
+                Faults(analysis),
+                promises with { In = arePromisesNotable ? Media.None : Media.Page },
+                new Section("Correctness and cost", Correctness(analysis)),
+                Nodes(analysis, summary, m.SystemFacts),
                 new Section("Notes", new LabelledList(new Labelled("note", [.. Notes(run)]))),
                 new LabelledList(
-                    SummaryTerms.Of(findings),
+                    SummaryTerms.Of(analysis),
                     ReportPath(run),
                     new Labelled(
                         "data", run.DirectoryPath.Length > 0 ? [run.DirectoryPath + Path.DirectorySeparatorChar] : []),
@@ -79,41 +82,41 @@ internal static class RunDocument
                 {
                     In = Media.Markdown, FoldedIn = Media.Markdown,
                 },
-                Provenance.NotTested([findings]),
-                Provenance.HowToRead([Provenance.Clock(findings.Clock), .. Provenance.Terms([findings])]),
+                Provenance.NotTested([analysis]),
+                Provenance.HowToRead([Provenance.Clock(analysis.Clock), .. Provenance.Terms([analysis])]),
                 Provenance.Of(m, "Provenance"),
             ],
         };
 
-        Block[] Draw(Func<Findings, IReadOnlyList<Chart>> build) => !withCharts ? []
-            : [.. build(findings).Select(chart => new ChartBlock(chart) { HasTitle = !chart.OmitsTitleOnPage })];
+        Block[] Draw(Func<RunAnalysis, IReadOnlyList<Chart>> build) => !withCharts ? []
+            : [.. build(analysis).Select(chart => new ChartBlock(chart) { HasTitle = !chart.OmitsTitleOnPage })];
     }
 
-    public static IReadOnlyList<Chart> Charts(Findings findings) =>
-        [.. AnswerCharts(findings), .. DetailCharts(findings)];
+    public static IReadOnlyList<Chart> Charts(RunAnalysis analysis) =>
+        [.. AnswerCharts(analysis), .. DetailCharts(analysis)];
 
-    private static bool HasReservation(Findings findings) => RunHeadline.FailedShare(findings) is not null
-        || RoleNews.IsAlarming(findings.Run.Summary)
-        || StageFigures.RecoveryMicros(findings) is double.PositiveInfinity;
+    private static bool HasReservation(RunAnalysis analysis) => RunHeadline.FailedShare(analysis) is not null
+        || RoleMessages.IsAlarming(analysis.Run.Summary)
+        || StageFigures.RecoveryMicros(analysis) is double.PositiveInfinity;
 
     /// <summary>Returns the charts that answer the run's question, and therefore open the page.</summary>
-    private static IReadOnlyList<Chart> AnswerCharts(Findings findings) => findings.Question switch
+    private static IReadOnlyList<Chart> AnswerCharts(RunAnalysis analysis) => analysis.Question switch
     {
-        RunQuestion.Failovers => [.. FailoverChart.Build(findings)],
-        RunQuestion.Capacity => [.. StageCharts.Ramp(findings), .. RecoveryChart.Build(findings)],
-        RunQuestion.Recovery => [.. RecoveryChart.Build(findings)],
-        RunQuestion.Sites => [SiteChart.Build(findings)],
-        RunQuestion.Faults => [TimelineChart.Build(findings) with { OmitsTitleOnPage = true }],
+        RunQuestion.Failovers => [.. FailoverChart.Build(analysis)],
+        RunQuestion.Capacity => [.. StageCharts.Ramp(analysis), .. RecoveryChart.Build(analysis)],
+        RunQuestion.Recovery => [.. RecoveryChart.Build(analysis)],
+        RunQuestion.Sites => [SiteChart.Build(analysis)],
+        RunQuestion.Faults => [TimelineChart.Build(analysis) with { OmitsTitleOnPage = true }],
         _ => [],
     };
 
-    private static IReadOnlyList<Chart> DetailCharts(Findings findings) =>
+    private static IReadOnlyList<Chart> DetailCharts(RunAnalysis analysis) =>
     [
-        .. findings.Question == RunQuestion.Faults ? Array.Empty<Chart>() : [TimelineChart.Build(findings)],
-        .. findings.Question is RunQuestion.None or RunQuestion.Faults ? StageCharts.Ramp(findings) : [],
-        .. AnomalyCharts.Staleness(findings), LatencySpectrumChart.Build(findings),
-        .. BytesChart.Build(findings),
-        .. findings.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(findings)],
+        .. analysis.Question == RunQuestion.Faults ? Array.Empty<Chart>() : [TimelineChart.Build(analysis)],
+        .. analysis.Question is RunQuestion.None or RunQuestion.Faults ? StageCharts.Ramp(analysis) : [],
+        .. AnomalyCharts.Staleness(analysis), LatencySpectrumChart.Build(analysis),
+        .. BytesChart.Build(analysis),
+        .. analysis.Run.Manifest.Nodes == 0 ? Array.Empty<Chart>() : [ResourcesChart.Build(analysis)],
     ];
 
     internal static Section Counterexample(RunData run) => run.Summary.Isolation is { } isolation
@@ -123,12 +126,12 @@ internal static class RunDocument
             new LinkList(Has(run, "checks/timeline.html")
                 ? [("Counterexamples as timelines", "../checks/timeline.html")] : []));
 
-    internal static Paragraphs Setting(Findings findings, bool explains = true)
+    internal static Paragraphs Setting(RunAnalysis analysis, bool explains = true)
     {
-        Manifest manifest = findings.Run.Manifest;
+        Manifest manifest = analysis.Run.Manifest;
         string labels = string.Concat(manifest.Labels.Select(label => "; label " + label));
         string setting = RunWords.Setting(manifest, explains) + labels;
-        return new Paragraphs([setting, Rate(findings)]) { In = Media.Brief };
+        return new Paragraphs([setting, Rate(analysis)]) { In = Media.Brief };
     }
 
     internal static Labelled Cache(RunData run, int max) => new("cache", run.Summary.Cache is not { } cache ? [] :
@@ -144,13 +147,13 @@ internal static class RunDocument
 
     private static bool Has(RunData run, string file) => run.DirectoryPath.Length > 0 && File.Exists(In(run, file));
 
-    private static string Rate(Findings findings)
+    private static string Rate(RunAnalysis analysis)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         string time = $"for {Units.Seconds(summary.MeasuredNs / 1e9)}";
-        string goodput = $"{Units.Rate(findings.Goodput)} succeeded (the goodput)"
+        string goodput = $"{Units.Rate(analysis.Goodput)} succeeded (the goodput)"
             + (summary.AbortRate is double aborted ? $", and {Units.Percent(aborted)} aborted" : "");
-        if (findings.Run.Manifest.Load is not { IsPaced: true } offered)
+        if (analysis.Run.Manifest.Load is not { IsPaced: true } offered)
         {
             return $"{time}, each client sent its next operation after an answer (a closed loop, whose latencies "
                 + $"understate stalls); {goodput}";
@@ -175,34 +178,34 @@ internal static class RunDocument
             l => l.IsMet switch { true => Tone.Green, false => Tone.Vermilion, null => Tone.Muted })
         .Text("found", l => l.Found);
 
-    private static Section Faults(Findings findings)
+    private static Section Faults(RunAnalysis analysis)
     {
-        bool hidesCatchUp = findings.Run.Manifest.SystemFacts.HidesCatchUp;
-        IReadOnlyList<FaultRow> faults = NodeNames.Faults(findings.Run);
-        Summary summary = findings.Run.Summary;
+        bool hidesCatchUp = analysis.Run.Manifest.SystemFacts.HidesCatchUp;
+        IReadOnlyList<FaultRow> faults = NodeNames.Faults(analysis.Run);
+        Summary summary = analysis.Run.Summary;
         FaultMetrics? Of(FaultRow fault) => summary.Faults.FirstOrDefault(f => f.Id == fault.Id);
-        string At(long? nanos) => nanos is long ns ? Units.Seconds(findings.Clock.Seconds(ns)) : Units.None;
+        string At(long? nanos) => nanos is long ns ? Units.Seconds(analysis.Clock.Seconds(ns)) : Units.None;
         Table<FaultRow> Rows() => Table.Of(faults.Take(MaxFaultRows)).Text("fault", f => $"{f.Kind} {f.Node}")
             with { In = Media.Page };
-        bool wasCalm = findings.Outages.Count == 0 && findings.Stops.Count == 0;
+        bool wasCalm = analysis.Outages.Count == 0 && analysis.Stops.Count == 0;
         return new Section("Faults and availability",
             new LabelledList(
                 new Labelled("faults", faults.Count == 0 ? [wasCalm ? "none" : "none injected"] :
                 [
-                    .. FaultLines(findings, MaxSentences),
-                    .. FaultSentences.Around(findings),
+                    .. Few(faults, fault => FaultSentences.Sentence(fault, analysis), "faults.csv"),
+                    .. FaultSentences.Around(analysis),
                 ]),
-                StopNews.Lines(findings, MaxSentences),
-                AppNews.Lines(findings, MaxSentences),
-                new Labelled("neighbours", [.. ContainerNews.Neighbours(findings.Run)]),
+                StopMessages.Lines(analysis, MaxSentences),
+                AppMessages.Lines(analysis, MaxSentences),
+                new Labelled("neighbours", [.. ContainerMessages.Neighbours(analysis.Run)]),
                 new Labelled("keys", summary.KeyAvailability is { } keys ? [FaultSentences.Keys(keys)] : []),
                 new Labelled("rebuilds", [.. Few(summary.Rebuilds, FaultSentences.Rebuild, "summary.json")])),
             Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
                 .Number("healed", f => At(f.HealedNs))
-                .Number("noticed", f => FaultSentences.WithinWindow(Of(f)?.DetectNs))
-                .Number("no reads for", f => Stall(Of(f)?.ReadStallNs, Of(f)?.UnavailableReadNs))
-                .Number("no writes for", f => Stall(Of(f)?.WriteStallNs, Of(f)?.UnavailableWriteNs))
-                .Number("full service", f => FaultSentences.WithinWindow(Of(f)?.FullRecoveryNs))
+                .Number("noticed", f => Units.WithinWindow(Of(f)?.DetectNs))
+                .Number("no reads for", f => StallText.OfFault(Of(f), isRead: true))
+                .Number("no writes for", f => StallText.OfFault(Of(f), isRead: false))
+                .Number("full service", f => Units.WithinWindow(Of(f)?.FullRecoveryNs))
                 .Number("caught up after", f => Units.Nanos(hidesCatchUp ? null : FaultSentences.CatchUpNs(Of(f))))
                 .Number("succeeded while down",
                     f => Of(f) is { } known ? Units.Count(known.OkWhileDown) : Units.None),
@@ -210,43 +213,17 @@ internal static class RunDocument
                 .Text("evidence", f => f.Evidence).Text("evidence of healing", f => f.HealEvidence));
     }
 
-    /// <summary>A fault's outages can show an unmeasured stall, but their absence cannot rule one out.</summary>
-    private static string Stall(long? measured, long? ofOutages) =>
-        Units.Nanos(measured ?? (ofOutages > 0 ? ofOutages : null));
-
-    internal static IEnumerable<string> FaultLines(Findings findings, int max, bool isBrief = false)
-    {
-        RunData run = findings.Run;
-        HashSet<string> actions =
-            [.. run.PlannedFaults.Where(fault => fault.Kind.IsAction).Select(fault => fault.Kind.Name)];
-        return Few(NodeNames.Faults(run, isBrief), Line, "faults.csv", max);
-
-        string Line(FaultRow fault)
-        {
-            if (actions.Contains(fault.Kind) && fault.AppliedNs is long asked)
-            {
-                // The only action of --failovers is the trigger, which runs in the user's shell and not on a node.
-                string time = Units.Seconds(findings.Clock.Seconds(asked));
-                return run.Summary.Failovers is { Planned: > 0 } ? $"the trigger command was started at {time}"
-                    : $"{fault.Kind} was requested on {fault.Node} at {time}";
-            }
-
-            FaultMetrics? metrics = run.Summary.Faults.FirstOrDefault(each => each.Id == fault.Id);
-            return FaultSentences.Sentence(fault, metrics, findings.Clock, run.Manifest.SystemFacts.HidesCatchUp);
-        }
-    }
-
     internal static IEnumerable<string> Few<T>(
         IReadOnlyList<T> all, Func<T, string> sentence, string file, int max = MaxSentences) =>
         all.Take(max).Select(sentence).Concat(all.Count > max ? [$"and {all.Count - max} more in {file}"] : []);
 
-    private static LabelledList Correctness(Findings findings)
+    private static LabelledList Correctness(RunAnalysis analysis)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         (CheckMetrics check, ByteMetrics bytes) = (summary.Check, summary.Bytes);
         string?[] writes =
         [
-            LossText.Sentence(findings),
+            LossText.Sentence(analysis),
             $"stale reads {Units.Count(check.StaleReads)}; corrupt reads {Units.Count(check.CorruptReads)}",
             check.IndefiniteWrites == 0 ? null
                 : $"{Units.Count(check.IndefiniteWrites)} got no clear answer: {Units.Count(check.IndefiniteSeen)} took effect, "
@@ -278,7 +255,7 @@ internal static class RunDocument
             ]),
             new Labelled("cost", costs is [null] ? [] : ["per operation, " + string.Join(", ", costs.OfType<string>())]),
             new Labelled("store", summary.Footprint is { } footprint ? [Sentence(footprint)] : []),
-            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || !findings.Run.Manifest.Load.IsPaced ? []
+            new Labelled("pacing", summary.ScheduleLagP99Ns is not long lag || !analysis.Run.Manifest.Load.IsPaced ? []
                 : [$"the harness began 99 % of the operations at most {Units.Nanos(lag)} late (the schedule lag)"]),
             new Labelled("machine", NoiseText.Machine(summary)));
     }
@@ -295,16 +272,16 @@ internal static class RunDocument
         + (syncs.Uncounted is null ? "" : $"; writes by {syncs.Uncounted} are not counted");
 
     /// <summary>Only the harness's own restarts are counted, so the count would mislead after others.</summary>
-    private static string Restarts(NodeTotals node, Findings findings)
+    private static string Restarts(NodeTotals node, RunAnalysis analysis)
     {
-        bool mayBeMore = findings.Run.Summary is { Faults: [], Outages.Count: > 0 }
-            || findings.Stops.Any(stop => stop.Node == node.Node);
+        bool mayBeMore = analysis.Run.Summary is { Faults: [], Outages.Count: > 0 }
+            || analysis.Stops.Any(stop => stop.Node == node.Node);
         return mayBeMore ? "" : Units.Count(node.Restarts);
     }
 
-    private static Section Nodes(Findings findings, Summary summary, SystemFacts facts) => new("Nodes",
-        Table.Of(summary.Nodes).Text("node", n => NodeNames.Of(findings.Run, n.Node)).Text("state", n => n.State)
-            .Number("restarts", n => Restarts(n, findings))
+    private static Section Nodes(RunAnalysis analysis, Summary summary, SystemFacts facts) => new("Nodes",
+        Table.Of(summary.Nodes).Text("node", n => NodeNames.Of(analysis.Run, n.Node)).Text("state", n => n.State)
+            .Number("restarts", n => Restarts(n, analysis))
             .Number(facts.HidesCatchUp ? "accepts connections" : "caught up",
                 n => n.Restarts == 0 ? "" : n.CaughtUp ? "yes" : "NO")
             .Each(NodeMetric.All.Where(f => f.Header is not null && f.Over(summary.Nodes) is not null),

@@ -1,10 +1,11 @@
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>The text that follows the verdict word on a terminal, on the page, in Markdown and in JUnit.</summary>
-/// <param name="Answer">The worst news, and as much further news as fits into the first line.</param>
-/// <param name="Facts">The other news, most important first.</param>
+/// <param name="Answer">The most important message, and as many further ones as fit into the first line.</param>
+/// <param name="Facts">The other messages, most important first.</param>
 /// <param name="Next">The steps that the user should take.</param>
 internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, IReadOnlyList<string> Next)
 {
@@ -16,56 +17,56 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
 
     private const int MaxSteps = 2;
 
-    /// <summary>The sources of news. Sentences of the same rank keep the order of their sources.</summary>
-    private static readonly Func<Findings, IEnumerable<News>>[] Sources =
+    /// <summary>The sources of messages. Sentences of the same rank keep the order of their sources.</summary>
+    private static readonly Func<RunAnalysis, IEnumerable<RunMessage>>[] Sources =
     [
-        AppNews.Alarms,
-        VerdictNews.Deciding,
-        AnswerNews.Of,
-        FailoverNews.OfSeries,
-        VerdictNews.Qualifying,
-        OverloadNews.Of,
-        OverloadNews.Shedding,
-        SiteNews.Of,
-        FaultNews.Injected,
-        OutageNews.Of,
-        ConnectionNews.Of,
-        FaultNews.Cost,
-        StopNews.Of,
-        AppNews.Of,
-        FailoverNews.OfKills,
-        RoleNews.Of,
-        ContainerNews.Effects,
-        VerdictNews.OfCheck,
-        FailoverNews.OfDeletions,
+        AppMessages.Alarms,
+        VerdictMessages.Deciding,
+        AnswerMessages.Of,
+        FailoverMessages.OfSeries,
+        VerdictMessages.Qualifying,
+        OverloadMessages.Of,
+        OverloadMessages.Shedding,
+        SiteMessages.Of,
+        FaultMessages.Injected,
+        OutageMessages.Of,
+        ConnectionMessages.Of,
+        FaultMessages.Cost,
+        StopMessages.Of,
+        AppMessages.Of,
+        FailoverMessages.OfKills,
+        RoleMessages.Of,
+        ContainerMessages.Effects,
+        VerdictMessages.OfCheck,
+        FailoverMessages.OfDeletions,
     ];
 
-    /// <summary>All news in one paragraph.</summary>
+    /// <summary>All messages in one paragraph.</summary>
     public string Whole => string.Join(' ', Facts.Prepend(Closed(Answer)));
 
-    public static RunHeadline Of(Findings findings)
+    public static RunHeadline Of(RunAnalysis analysis)
     {
-        List<News> news = [.. Sources.SelectMany(source => source(findings)).OrderBy(each => each.Rank)];
-        int room = MaxWords - WordsIn(findings.Standing.Word);
-        if (news is [{ IsContext: true } context, { Rank: > NewsRank.Faults and < NewsRank.Aftermath } effect, ..]
+        List<RunMessage> messages = [.. Sources.SelectMany(source => source(analysis)).OrderBy(each => each.Rank)];
+        int room = MaxWords - WordsIn(analysis.Status.Word);
+        if (messages is [{ IsContext: true } context, { Rank: > MessageRank.Faults and < MessageRank.Aftermath } effect, ..]
             && WordsIn(context.Text) + WordsIn(effect.Text) > room)
         {
-            news.Reverse(0, 2);
+            messages.Reverse(0, 2);
         }
 
         string[] sentences =
-            [.. news.Select(each => Sentence(NodeNames.InText(findings.Run, each.Text), findings.Run))];
-        IEnumerable<string> steps = news.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps);
-        string[] next = [.. steps.Select(step => NodeNames.InText(findings.Run, step))];
+            [.. messages.Select(each => Sentence(NodeNames.InText(analysis.Run, each.Text), analysis.Run))];
+        IEnumerable<string> steps = messages.Select(each => each.Next).OfType<string>().Distinct().Take(MaxSteps);
+        string[] next = [.. steps.Select(step => NodeNames.InText(analysis.Run, step))];
         int count = 0;
         while (count < sentences.Length && sentences.Take(count + 1).Sum(WordsIn) <= room)
         {
             count++;
         }
 
-        // Only a run that is VALID, and in which nothing happened, has no news at all.
+        // Only a run that is VALID, and in which nothing happened, has no message at all.
         string answer = count > 0 ? string.Join(' ', sentences[..count])
-            : Closed(news.FirstOrDefault()?.Title ?? TitleOf(news.FirstOrDefault()?.Rank));
+            : Closed(messages.FirstOrDefault()?.Title ?? TitleOf(messages.FirstOrDefault()?.Rank));
         return new RunHeadline(answer, sentences[count..], next);
     }
 
@@ -75,20 +76,20 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
     /// Returns text such as "46 % of the operations did not succeed". Returns null if few failed, and if the user chose
     /// the share with the pauses between failovers or the length of an overload.
     /// </summary>
-    public static string? FailedShare(Findings findings)
+    public static string? FailedShare(RunAnalysis analysis)
     {
-        bool isChosen = findings.Series is not null || new StageSteps(findings.Run.Summary).IsOverloadedWithoutFault;
-        return !isChosen && findings.Attempted - findings.Good > NotableFailures * findings.Attempted
-            ? $"{SuccessRule.FailedPercent(findings.Good, findings.Attempted)} of the operations did not succeed" : null;
+        bool isChosen = analysis.Series is not null || new StageSteps(analysis.Run.Summary).IsOverloadedWithoutFault;
+        return !isChosen && analysis.Attempted - analysis.Good > NotableFailures * analysis.Attempted
+            ? $"{SuccessRule.FailedPercent(analysis.Good, analysis.Attempted)} of the operations did not succeed" : null;
     }
 
-    private static string TitleOf(NewsRank? rank) => rank switch
+    private static string TitleOf(MessageRank? rank) => rank switch
     {
-        NewsRank.Alarm => "The store needs your attention",
-        NewsRank.Violation or NewsRank.WrongAnswer => "The store lost data or gave wrong answers",
-        NewsRank.NotTested => "The run did not test all that it should have",
-        NewsRank.MissedLimit => "A limit was missed",
-        NewsRank.LongerOutage or NewsRank.Outage or NewsRank.Stall => "The store did not serve all requests in time",
+        MessageRank.Alarm => "The store needs your attention",
+        MessageRank.Violation or MessageRank.WrongAnswer => "The store lost data or gave wrong answers",
+        MessageRank.NotTested => "The run did not test all that it should have",
+        MessageRank.MissedLimit => "A limit was missed",
+        MessageRank.LongerOutage or MessageRank.Outage or MessageRank.Stall => "The store did not serve all requests in time",
         null => "No anomaly was found",
         _ => "The result is as follows",
     };

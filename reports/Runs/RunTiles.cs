@@ -1,49 +1,51 @@
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>Chooses the few figures at the top of a run's page. They depend on the run's question.</summary>
 internal static class RunTiles
 {
-    public static Tiles Of(Findings findings)
+    public static Tiles Of(RunAnalysis analysis)
     {
-        KeyTile lost = LostWrites(findings);
-        return new Tiles(findings.Question switch
+        KeyTile lost = LostWrites(analysis);
+        return new Tiles(analysis.Question switch
         {
             RunQuestion.Failovers =>
             [
-                .. WritesDown(findings), .. AppNews.Tiles(findings.Run.Summary), lost, .. Rejoin(findings),
-                .. OfWorkload(findings), .. Tails(findings),
+                .. WritesDown(analysis), .. AppMessages.Tiles(analysis.Run.Summary), lost, .. Rejoin(analysis),
+                .. OfWorkload(analysis), .. Tails(analysis),
             ],
-            RunQuestion.Capacity => [.. Capacity(findings), .. Recovery(findings), lost],
-            RunQuestion.Recovery => [.. Recovery(findings), .. Spike(findings), lost],
-            RunQuestion.Sites => [.. Medians(findings), .. Network(findings), .. OfWorkload(findings), lost],
+            RunQuestion.Capacity => [.. Capacity(analysis), .. Recovery(analysis), lost],
+            RunQuestion.Recovery => [.. Recovery(analysis), .. Spike(analysis), lost],
+            RunQuestion.Sites => [.. Medians(analysis), .. Network(analysis), .. OfWorkload(analysis), lost],
 
             // A mean over different rates describes none of them.
-            _ when findings.Run.Manifest.Load.HasStages => [.. Recovery(findings), lost, .. Incidents(findings)],
+            _ when analysis.Run.Manifest.Load.HasStages => [.. Recovery(analysis), lost, .. Incidents(analysis)],
             _ =>
             [
-                Goodput(findings), .. OfWorkload(findings), .. Tails(findings),
-                .. AppNews.Tiles(findings.Run.Summary), lost, .. Incidents(findings),
-                .. findings.Run.Summary.Network is null ? Costs(findings) : Network(findings),
+                Goodput(analysis), .. OfWorkload(analysis), .. Tails(analysis),
+                .. AppMessages.Tiles(analysis.Run.Summary), lost, .. Incidents(analysis),
+                .. analysis.Run.Summary.Network is null ? Costs(analysis) : Network(analysis),
             ],
         });
     }
 
-    private static IEnumerable<KeyTile> WritesDown(Findings findings)
+    private static IEnumerable<KeyTile> WritesDown(RunAnalysis analysis)
     {
-        if (findings.Series!.WorstWritesDownNs is not null)
+        if (analysis.Series!.WorstWritesDownNs is not null)
         {
-            IReadOnlyList<Incident> completed = findings.CompletedFailovers;
+            IReadOnlyList<Incident> completed = analysis.CompletedFailovers;
             string name = completed.All(each => each.IsStall) ? "longest wait" : "downtime";
-            string context = completed.Count > 1 ? $"median; {IncidentText.Worst(findings)} at worst" : "";
-            yield return new KeyTile(name, IncidentText.Median(findings), context);
+            string context = completed.Count > 1 ? $"median; {IncidentText.Worst(analysis)} at worst" : "";
+            yield return new KeyTile(name, IncidentText.Median(analysis), context);
         }
     }
 
-    private static IEnumerable<KeyTile> Rejoin(Findings findings)
+    private static IEnumerable<KeyTile> Rejoin(RunAnalysis analysis)
     {
-        IReadOnlyList<Incident> completed = findings.CompletedFailovers;
+        IReadOnlyList<Incident> completed = analysis.CompletedFailovers;
         int count = completed.Count;
         if (completed.Max(each => each.RejoinedNs - each.StartNs) is long rejoined)
         {
@@ -53,10 +55,10 @@ internal static class RunTiles
         }
     }
 
-    private static IEnumerable<KeyTile> Capacity(Findings findings)
+    private static IEnumerable<KeyTile> Capacity(RunAnalysis analysis)
     {
-        StageSteps steps = new(findings.Run.Summary);
-        yield return new KeyTile("capacity", StageFigures.CapacityText(findings), steps.FirstBehind switch
+        StageSteps steps = new(analysis.Run.Summary);
+        yield return new KeyTile("capacity", StageFigures.CapacityText(analysis), steps.FirstBehind switch
         {
             null => "the store never fell behind",
             { LimitedBy: StageLimits.Store } => StageText.FellBehind(steps),
@@ -73,19 +75,19 @@ internal static class RunTiles
         }
     }
 
-    private static IEnumerable<KeyTile> Recovery(Findings findings)
+    private static IEnumerable<KeyTile> Recovery(RunAnalysis analysis)
     {
-        if (findings.Run.Summary.Spikes is [_, ..])
+        if (analysis.Run.Summary.Spikes is [_, ..])
         {
-            int count = findings.Run.Summary.Recoveries.Count;
-            yield return new KeyTile("recovery", StageFigures.RecoveryOrBound(findings),
+            int count = analysis.Run.Summary.Recoveries.Count;
+            yield return new KeyTile("recovery", StageFigures.RecoveryOrBound(analysis),
                 count > 1 ? $"the worst of {Units.Count(count)}" : "after the spike");
         }
     }
 
-    private static IEnumerable<KeyTile> Spike(Findings findings)
+    private static IEnumerable<KeyTile> Spike(RunAnalysis analysis)
     {
-        StageSteps steps = new(findings.Run.Summary);
+        StageSteps steps = new(analysis.Run.Summary);
         StageRow peak = steps.Peak!;
         yield return new KeyTile(
             "goodput at the peak", Units.Rate(peak.GoodputPerSecond), $"of {Units.Rate(peak.OfferedPerSecond)} offered");
@@ -108,13 +110,13 @@ internal static class RunTiles
         return new KeyTile(name, Units.NoAnswer, $"{Units.Count(failed)} of {Units.Count(step.Offered)} failed");
     }
 
-    private static IEnumerable<KeyTile> Medians(Findings findings) => findings.Total.Select(each => new KeyTile(
+    private static IEnumerable<KeyTile> Medians(RunAnalysis analysis) => analysis.Total.Select(each => new KeyTile(
         $"median of {OperationWords.Plural(each.Operation)}", Units.Micros(LatencyPoint.P50.Of(each)),
         $"p99 {Units.Micros(LatencyPoint.P99.Of(each))}"));
 
-    private static IEnumerable<KeyTile> Network(Findings findings)
+    private static IEnumerable<KeyTile> Network(RunAnalysis analysis)
     {
-        NetworkMetrics network = findings.Run.Summary.Network!;
+        NetworkMetrics network = analysis.Run.Summary.Network!;
         if (network.CrossSiteBytesPerOperation is double bytes)
         {
             yield return new KeyTile("between sites", Units.Bytes(bytes), "per operation");
@@ -133,15 +135,15 @@ internal static class RunTiles
         }
     }
 
-    private static KeyTile Goodput(Findings findings) => new("goodput", Units.Rate(findings.Goodput),
-        findings.Run.Manifest.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
+    private static KeyTile Goodput(RunAnalysis analysis) => new("goodput", Units.Rate(analysis.Goodput),
+        analysis.Run.Manifest.OfferedRate is double rate ? $"of {Units.Rate(rate)} offered" : "closed loop");
 
-    private static IEnumerable<KeyTile> OfWorkload(Findings findings)
+    private static IEnumerable<KeyTile> OfWorkload(RunAnalysis analysis)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         if (summary.AbortRate is double aborted)
         {
-            yield return new("aborted", Units.Percent(aborted), $"of {Units.Count(findings.Attempted, "transaction")}");
+            yield return new("aborted", Units.Percent(aborted), $"of {Units.Count(analysis.Attempted, "transaction")}");
         }
 
         if (summary.Cache is { } cache)
@@ -150,17 +152,17 @@ internal static class RunTiles
         }
     }
 
-    private static IEnumerable<KeyTile> Tails(Findings findings)
+    private static IEnumerable<KeyTile> Tails(RunAnalysis analysis)
     {
-        foreach (OperationSummary o in findings.Total)
+        foreach (OperationSummary o in analysis.Total)
         {
-            string name = $"p99 of {OperationWords.Plural(o.Operation)}" + (findings.Run.Manifest.HasRelay ? ", with the relay" : "");
+            string name = $"p99 of {OperationWords.Plural(o.Operation)}" + (analysis.Run.Manifest.HasRelay ? ", with the relay" : "");
             double p99 = LatencyPoint.P99.Of(o);
-            double? Calm(string when) => findings.Run.Summary.OutsideOutages
+            double? Calm(string when) => analysis.Run.Summary.OutsideOutages
                 ?.FirstOrDefault(row => row.Operation == o.Operation && row.When == when)?.P99Us;
 
             // Over a series of failovers, the p99 would only repeat their length.
-            if ((!double.IsFinite(p99) || findings.Series is not null) && Calm(CalmLatency.Before) is double before)
+            if ((!double.IsFinite(p99) || analysis.Series is not null) && Calm(CalmLatency.Before) is double before)
             {
                 yield return new(name, Units.Micros(before), "before the downtime"
                     + (Calm(CalmLatency.After) is double after ? $"; {Units.Micros(after)} after" : ""));
@@ -169,33 +171,33 @@ internal static class RunTiles
             {
                 yield return new(name, Units.Micros(p99), $"median {Units.Micros(LatencyPoint.P50.Of(o))}");
             }
-            else if (findings.Series is null)
+            else if (analysis.Series is null)
             {
                 yield return new(name, Units.NoAnswer, $"{Units.Count(o.Succeeded)} of {Units.Count(o.Offered)} succeeded");
             }
         }
     }
 
-    private static KeyTile LostWrites(Findings findings)
+    private static KeyTile LostWrites(RunAnalysis analysis)
     {
-        CheckMetrics check = findings.Run.Summary.Check;
+        CheckMetrics check = analysis.Run.Summary.Check;
         string context = $"of {Units.Count(check.AcknowledgedWrites)} acknowledged";
 
         // A further line would push the chart that answers the run's question off the screen.
-        if (check.UnreadWrites > 0 && findings.Question == RunQuestion.None)
+        if (check.UnreadWrites > 0 && analysis.Question == RunQuestion.None)
         {
             context += $", {Units.Count(check.UnreadWrites.Value)} never read";
         }
 
-        string name = findings.Run.Summary.App is null ? "lost writes" : "harness's lost writes";
-        return new(name, LossText.Count(findings), context);
+        string name = analysis.Run.Summary.App is null ? "lost writes" : "harness's lost writes";
+        return new(name, LossText.Count(analysis), context);
     }
 
     /// <summary>Returns the longest incident, unless the banner opens with it, and the availability of keys.</summary>
-    private static IEnumerable<KeyTile> Incidents(Findings findings)
+    private static IEnumerable<KeyTile> Incidents(RunAnalysis analysis)
     {
-        IEnumerable<KeyTile> tiles = findings.Question == RunQuestion.Faults ? [] : Longest(findings);
-        if (findings.Run.Summary.KeyAvailability is not { } keys)
+        IEnumerable<KeyTile> tiles = analysis.Question == RunQuestion.Faults ? [] : Longest(analysis);
+        if (analysis.Run.Summary.KeyAvailability is not { } keys)
         {
             return tiles;
         }
@@ -204,24 +206,23 @@ internal static class RunTiles
             new KeyTile("keys available", Units.Percent(keys.LowestShare), $"in the worst second; mean {Units.Percent(keys.MeanShare)}"));
     }
 
-    private static IEnumerable<KeyTile> Longest(Findings findings)
+    private static IEnumerable<KeyTile> Longest(RunAnalysis analysis)
     {
-        if ((findings.Downs.Count > 0 ? findings.Downs : findings.Stalls).MaxBy(each => each.LengthNs) is { } longest)
+        if ((analysis.Downs.Count > 0 ? analysis.Downs : analysis.Stalls).MaxBy(each => each.LengthNs) is { } longest)
         {
             yield return new("longest " + OutageText.Noun(longest), OutageText.Qualified(longest.LengthNs, longest),
                 $"from {OutageText.TimeOfDay(longest)} UTC");
         }
-        else if (findings.Deepest is not null)
+        else if (analysis.Deepest is not null)
         {
-            yield return new("longest wait", Units.Nanos(findings.StallNs),
-                "at a fault" + FaultSentences.Doubt(findings.AreFaultsDisturbed));
+            yield return new("longest wait", StallText.Longest(analysis), StallText.Where(analysis) + StallText.Doubt(analysis));
         }
     }
 
-    private static IEnumerable<KeyTile> Costs(Findings findings)
+    private static IEnumerable<KeyTile> Costs(RunAnalysis analysis)
     {
-        Summary summary = findings.Run.Summary;
-        if (!findings.Run.Manifest.SystemFacts.HidesStored)
+        Summary summary = analysis.Run.Summary;
+        if (!analysis.Run.Manifest.SystemFacts.HidesStored)
         {
             yield return new("stored per byte of data", Units.Times(summary.Bytes.PayloadPerLogical),
                 $"{Units.Times(summary.Bytes.TheoryStoredPerLogical)} by design");

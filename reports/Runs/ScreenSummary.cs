@@ -1,6 +1,8 @@
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 /// <summary>Renders a run's summary so that its first line does not scroll off the screen.</summary>
 internal static class ScreenSummary
@@ -38,13 +40,13 @@ internal static class ScreenSummary
 
     public static string Of(RunData run, int width)
     {
-        Findings findings = new(run);
+        RunAnalysis analysis = new(run);
         Document full = RunDocument.Of(run, withCharts: false);
         int maxLines = NeedsEvidence(run.Summary) ? MaxLinesWithEvidence : MaxLines;
         string text = "";
         foreach (Part first in Enum.GetValues<Part>())
         {
-            text = PlainWriter.Write(full with { Blocks = Blocks(findings, part => part >= first) }, width);
+            text = PlainWriter.Write(full with { Blocks = Blocks(analysis, part => part >= first) }, width);
             if (text.Count(c => c == '\n') <= maxLines)
             {
                 break;
@@ -58,12 +60,12 @@ internal static class ScreenSummary
     private static bool NeedsEvidence(Summary summary) =>
         !summary.Verdict.Counts() || summary.Reactions?.Any(reaction => reaction.IsStop) == true;
 
-    private static IEnumerable<Block> Evidence(Findings findings, Func<Part, bool> has)
+    private static IEnumerable<Block> Evidence(RunAnalysis analysis, Func<Part, bool> has)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         if (has(Part.Evidence))
         {
-            yield return RunDocument.Counterexample(findings.Run);
+            yield return RunDocument.Counterexample(analysis.Run);
             yield return RunDocument.Reactions(summary.Reactions ?? []);
         }
 
@@ -71,51 +73,53 @@ internal static class ScreenSummary
         {
             yield return PromiseBlocks.Promises([.. summary.Promises
                 .Where(each => each is { IsPromised: true, Held: not true })
-                .Select(each => LossText.Qualified(each, findings))]);
+                .Select(each => LossText.Qualified(each, analysis))]);
         }
     }
 
-    private static Block[] Blocks(Findings findings, Func<Part, bool> has)
+    private static Block[] Blocks(RunAnalysis analysis, Func<Part, bool> has)
     {
-        Summary summary = findings.Run.Summary;
+        Summary summary = analysis.Run.Summary;
         int events = has(Part.FurtherEvents) ? MaxSentences : 1;
-        IEnumerable<string> outages = OutageBlocks.Sentences(findings, events, isBrief: true)
-            .Concat(has(Part.OutageRemarks) ? OutageBlocks.Remarks(findings) : []);
-        IEnumerable<string> faults = RunDocument.FaultLines(findings, events, isBrief: true)
-            .Concat(has(Part.FaultCosts) ? FaultSentences.Costs(findings, isBrief: true) : []);
+        IEnumerable<string> outages = OutageBlocks.Sentences(analysis, events, isBrief: true)
+            .Concat(has(Part.OutageRemarks) ? OutageBlocks.Remarks(analysis) : []);
+        IEnumerable<string> faults = RunDocument.Few(
+                    NodeNames.Faults(analysis.Run, isBrief: true), fault => FaultSentences.Sentence(fault, analysis),
+                    "faults.csv", events)
+            .Concat(has(Part.FaultCosts) ? FaultSentences.Costs(analysis, isBrief: true) : []);
         int notes = has(Part.FurtherNotes) ? summary.Notes.Count : MaxSentences - 1;
         bool needsEvidence = NeedsEvidence(summary);
         bool hasTables = !needsEvidence || has(Part.Measurements);
         bool isAllShown = summary.Check.Counterexample is null || (needsEvidence && has(Part.Evidence));
         string more = isAllShown ? "" : "; both include a counterexample";
-        bool hasFailoverTable = findings.Series is not null;
+        bool hasFailoverTable = analysis.Series is not null;
         Labelled?[] facts =
         [
-            hasFailoverTable ? null : new(OutageBlocks.Label(findings), [.. outages]),
+            hasFailoverTable ? null : new(OutageBlocks.Label(analysis), [.. outages]),
             hasFailoverTable ? null : new("faults", [.. faults]),
-            StopNews.Lines(findings, events),
-            has(Part.FurtherEvents) ? new("neighbours", [.. ContainerNews.Neighbours(findings.Run).Take(events)]) : null,
-            AppNews.Lines(findings, events),
-            RunDocument.Cache(findings.Run, events),
-            StageBlocks.Retries(findings),
+            StopMessages.Lines(analysis, events),
+            has(Part.FurtherEvents) ? new("neighbours", [.. ContainerMessages.Neighbours(analysis.Run).Take(events)]) : null,
+            AppMessages.Lines(analysis, events),
+            RunDocument.Cache(analysis.Run, events),
+            StageBlocks.Retries(analysis),
             has(Part.OutageRemarks) && RequestText.IsNotable(summary) ? new("requests", RequestText.Lines(summary)) : null,
             new("pool wait", PoolText.Wait(summary)),
-            new("network", NetworkText.Lines(findings)),
+            new("network", NetworkText.Lines(analysis)),
             has(Part.Distance) ? new("network", PoolText.RoundTrip(summary)) : null,
-            has(Part.Distance) ? LoadPhaseText.Line(findings) : null,
-            new("note", [.. RunDocument.Few(summary.Notes, note => NodeNames.InText(findings.Run, note), "summary.txt", notes)]),
-            has(Part.Terms) ? SummaryTerms.Of(findings) : null,
-            RunDocument.ReportPath(findings.Run),
+            has(Part.Distance) ? LoadPhaseText.Line(analysis) : null,
+            new("note", [.. RunDocument.Few(summary.Notes, note => NodeNames.InText(analysis.Run, note), "summary.txt", notes)]),
+            has(Part.Terms) ? SummaryTerms.Of(analysis) : null,
+            RunDocument.ReportPath(analysis.Run),
             new("more", $"summary.txt in the run's directory, or --verbose{more}"),
         ];
         return
         [
-            .. needsEvidence ? Evidence(findings, has) : [],
-            FailoverBlocks.Of(findings, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences, isBrief: true),
-            has(Part.Setting) ? RunDocument.Setting(findings, explains: has(Part.Explanations)) : new Paragraphs([]),
+            .. needsEvidence ? Evidence(analysis, has) : [],
+            FailoverBlocks.Of(analysis, has(Part.FurtherEvents) ? MaxFailovers : MaxSentences, isBrief: true),
+            has(Part.Setting) ? RunDocument.Setting(analysis, explains: has(Part.Explanations)) : new Paragraphs([]),
             RunDocument.Limits(summary),
-            .. hasTables ? StageBlocks.ForScreen(findings, has(Part.FurtherEvents) ? MaxStages : MaxSentences) : [],
-            .. hasTables ? OperationBlocks.ForScreen(findings) : [],
+            .. hasTables ? StageBlocks.ForScreen(analysis, has(Part.FurtherEvents) ? MaxStages : MaxSentences) : [],
+            .. hasTables ? OperationBlocks.ForScreen(analysis) : [],
             new LabelledList([.. facts.OfType<Labelled>()]),
         ];
     }

@@ -1,6 +1,8 @@
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Runs;
 
 public enum SummaryForm
 {
@@ -44,7 +46,7 @@ public static class SummaryForms
         Summary summary = run.Summary;
         string suite = run.Manifest.Labels is [string label, ..]
             ? label : $"{run.Manifest.Strategy} {run.Manifest.Workload}";
-        RunHeadline headline = RunHeadline.Of(new Findings(run));
+        RunHeadline headline = RunHeadline.Of(new RunAnalysis(run));
         string standing = $"{summary.Verdict.Headline()}: {string.Join('\n', headline.Facts.Prepend(headline.Answer))}";
         bool isValid = summary.Verdict == VerdictKind.Valid;
         bool counts = summary.Verdict.Counts();

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Builds the command that repeats a run, both for display and for <c>harness rerun</c>.</summary>
 public static class AgainCommand

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Puts the results of <c>--app</c> into words for verdicts, tables and charts.</summary>
 public static class AppWords

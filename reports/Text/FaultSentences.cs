@@ -1,11 +1,33 @@
 using Testbed.Faults;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Describes a run's faults and their effects in sentences.</summary>
 internal static class FaultSentences
 {
+    private const int MaxKinds = 4;
+
+    /// <summary>Sums up the applied faults, as in "2 of 5 nodes were killed".</summary>
+    public static string Applied(FaultRow[] faults, RunAnalysis analysis) =>
+        OfOneKind(faults, analysis) ?? Listed(faults, analysis.Run);
+
+    /// <summary>Describes a fault or an action of a run. Its node has the name that the reader knows.</summary>
+    public static string Sentence(FaultRow fault, RunAnalysis analysis)
+    {
+        RunData run = analysis.Run;
+        if (IsAction(fault.Kind, run) && fault.AppliedNs is long asked)
+        {
+            // The only action of --failovers is the trigger, which runs in the user's shell and not on a node.
+            string time = Units.Seconds(analysis.Clock.Seconds(asked));
+            return analysis.Series is not null ? $"the trigger command was started at {time}"
+                : $"{fault.Kind} was requested on {fault.Node} at {time}";
+        }
+
+        FaultMetrics? metrics = run.Summary.Faults.FirstOrDefault(each => each.Id == fault.Id);
+        return Sentence(fault, metrics, analysis.Clock, run.Manifest.SystemFacts.HidesCatchUp);
+    }
+
     /// <summary>Describes when a fault was applied, when it was healed, and when the node caught up.</summary>
     public static string Sentence(FaultRow row, FaultMetrics? metrics, ReportClock clock, bool hidesCatchUp = false)
     {
@@ -30,7 +52,7 @@ internal static class FaultSentences
 
         if (metrics?.DetectNs is long detect)
         {
-            text += $" (noticed {WithinWindow(detect)})";
+            text += $" (noticed {Units.WithinWindow(detect)})";
         }
 
         if (row.HealedNs is not long healed)
@@ -51,22 +73,17 @@ internal static class FaultSentences
         $"planned at {Units.Seconds(clock.Seconds(deviation.PlannedAtNs))}"
         + (deviation.PlannedForNs is long length ? $" for {Units.Nanos(length)}" : "");
 
-    public static string WrongLength(FaultMetrics fault) =>
-        $"{fault.Kind} of {fault.Node} lasted {Units.Nanos(fault.Deviation?.ActualForNs)} "
-        + $"instead of the planned {Units.Nanos(fault.Deviation?.PlannedForNs)}"
-        + (fault.Deviation?.Because is { } why ? $" (because {why})" : "");
-
     /// <summary>
     /// Describes the rolling upgrade, how many more nodes could have failed, and the impact of faults on clients.
     /// </summary>
-    public static IEnumerable<string> Around(Findings findings)
+    public static IEnumerable<string> Around(RunAnalysis analysis)
     {
-        if (findings.Run.Summary.Upgrade is { } upgrade)
+        if (analysis.Run.Summary.Upgrade is { } upgrade)
         {
             yield return Upgrade(upgrade);
         }
 
-        if (findings.Run.Summary.Budget is { } budget && !MissesFaults(budget, findings))
+        if (analysis.Run.Summary.Budget is { } budget && !MissesFaults(budget, analysis))
         {
             bool areAlike = budget.UntilOutage == budget.UntilLoss;
             yield return Budget(budget.UntilOutage, areAlike ? "an outage or data loss" : "an outage", "was out of service");
@@ -76,7 +93,7 @@ internal static class FaultSentences
             }
         }
 
-        foreach (string cost in Costs(findings))
+        foreach (string cost in Costs(analysis))
         {
             yield return cost;
         }
@@ -84,45 +101,45 @@ internal static class FaultSentences
 
     /// <summary>Describes the impact of faults on clients: success counts, stalls and recovery time.</summary>
     /// <param name="isBrief">True to omit what the list of outages says already.</param>
-    public static IEnumerable<string> Costs(Findings findings, bool isBrief = false)
+    public static IEnumerable<string> Costs(RunAnalysis analysis, bool isBrief = false)
     {
-        if (findings.WhileDown is { Operations.Count: > 0 } down)
+        if (analysis.WhileDown is { Operations.Count: > 0 } down)
         {
             string nodes = down.Nodes == 1 ? "1 node was" : $"{down.Nodes} nodes were";
-            string end = EndOf(down, findings);
-            yield return $"while {nodes} {Downtime.Word(findings.DeepestFaults)} "
-                + $"({Culprits(findings)}the {Units.Seconds((down.UntilNs - down.FromNs) / 1e9)} until {end}): "
-                + string.Join("; ", down.Operations.Select(each => WhileDown(each, findings.Run.Summary, end)))
-                + Doubt(findings.IsDisturbed(
-                    findings.Clock.Seconds(down.FromNs), findings.Clock.Seconds(down.UntilNs)));
+            string end = EndOf(down, analysis);
+            yield return $"while {nodes} {Downtime.Word(analysis.DeepestFaults)} "
+                + $"({Culprits(analysis)}the {Units.Seconds((down.UntilNs - down.FromNs) / 1e9)} until {end}): "
+                + string.Join("; ", down.Operations.Select(each => WhileDown(each, analysis.Run.Summary, end)))
+                + NoiseText.Doubt(analysis.IsDisturbed(
+                    analysis.Clock.Seconds(down.FromNs), analysis.Clock.Seconds(down.UntilNs)));
         }
 
-        if (findings.Deepest is null)
+        if (analysis.Deepest is null)
         {
             yield break;
         }
 
-        string stalls = string.Join(", ", Stalls(findings));
-        bool isListed = findings.FaultOutages.Count > 0;
+        string stalls = string.Join(", ", StallText.ByKind(analysis));
+        bool isListed = analysis.FaultOutages.Count > 0;
         if (stalls.Length > 0 && !(isBrief && isListed))
         {
-            yield return "longest wait at a fault: " + stalls + Doubt(findings.AreFaultsDisturbed)
+            yield return "longest wait at a fault: " + stalls + StallText.Doubt(analysis)
                 + (isListed ? "; the downtime counts reads and writes together" : "");
         }
 
         IEnumerable<RecoveryMetrics> recoveries =
-            findings.Run.Summary.Recoveries.Where(each => each.FaultId is not null);
+            analysis.Run.Summary.Recoveries.Where(each => each.FaultId is not null);
         if (RecoveryMetrics.Worst(recoveries) is { } worst)
         {
-            yield return Recovery(worst, findings);
+            yield return Recovery(worst, analysis);
         }
     }
 
     /// <summary>Names the event that ends the interval. A node that restarts is still down after that event.</summary>
-    private static string EndOf(WhileDownMetrics down, Findings findings)
+    private static string EndOf(WhileDownMetrics down, RunAnalysis analysis)
     {
-        FaultSpan[] healed = [.. findings.DeepestFaults
-            .Where(fault => fault.Healed && findings.Clock.Nanos(fault.Back) <= down.UntilNs)];
+        FaultSpan[] healed = [.. analysis.DeepestFaults
+            .Where(fault => fault.Healed && analysis.Clock.Nanos(fault.Back) <= down.UntilNs)];
         if (healed.Length == 0)
         {
             return "the measurement ended";
@@ -145,24 +162,24 @@ internal static class FaultSentences
     }
 
     /// <summary>Names the faults that took the most nodes down, unless the run had only those kills.</summary>
-    private static string Culprits(Findings findings)
+    private static string Culprits(RunAnalysis analysis)
     {
-        IReadOnlyList<FaultSpan> faults = findings.DeepestFaults;
-        bool isObvious = faults.Count(fault => fault.Kind == FaultKinds.Kill.Name) == findings.Faults.Count;
+        IReadOnlyList<FaultSpan> faults = analysis.DeepestFaults;
+        bool isObvious = faults.Count(fault => fault.Kind == FaultKinds.Kill.Name) == analysis.Faults.Count;
         return isObvious ? "" : string.Concat(faults.Select(fault => $"{fault.Kind} {fault.Node}, ").Distinct());
     }
 
     /// <summary>Distinguishes a store that did not recover from a run that was too short to show a recovery.</summary>
-    private static string Recovery(RecoveryMetrics worst, Findings findings)
+    private static string Recovery(RecoveryMetrics worst, RunAnalysis analysis)
     {
         const string Unmeasured = "the return to full speed was not measured";
-        string doubt = Doubt(findings.AreFaultsDisturbed || worst.UndisturbedNs is not null);
+        string doubt = NoiseText.Doubt(analysis.AreFaultsDisturbed || worst.UndisturbedNs is not null);
         string missed = $"did not recover in the {Units.Nanos(worst.ObservedNs)} after the last node rejoined"
             + ShortfallText.Suffix(worst) + doubt;
         return worst.State switch
         {
             RecoveryState.Unnoticed => "goodput and latency stayed normal, so there was nothing to recover from",
-            RecoveryState.Recovered => $"goodput and latency recovered {WithinWindow(worst.TookNs)} of the fault{doubt}",
+            RecoveryState.Recovered => $"goodput and latency recovered {Units.WithinWindow(worst.TookNs)} of the fault{doubt}",
             RecoveryState.NoBaseline => $"{Unmeasured}: it needs a baseline of more than {Units.Nanos(RecoveryMetrics.MinBaselineNanos)} before the first fault",
             RecoveryState.TooShort when worst.ObservedNs >= RecoveryMetrics.MinObservedNanos =>
                 $"{Unmeasured}: the load ended before service had been normal for {Units.Nanos(ServiceRules.RecoveryNanos)}",
@@ -174,39 +191,9 @@ internal static class FaultSentences
         };
     }
 
-    /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>
-    public static string Doubt(bool isDisturbed) => isDisturbed ? " (disturbed)" : "";
-
     public static string Keys(KeyAvailability keys) => keys.Seconds.Count == 0 ? "all keys were available throughout the run"
         : $"{Units.Percent(keys.MeanShare)} were available on average, {Units.Percent(keys.LowestShare)} in the worst "
             + $"second; some were unavailable for {Units.Count(keys.Seconds.Count, "second")}";
-
-    /// <summary>Formats the longest read stall and the longest write stall, such as "reads 35 ms".</summary>
-    public static IEnumerable<string> Stalls(Findings findings)
-    {
-        (string Kind, long? Own, long? Other)[] kinds =
-        [
-            ("reads", findings.ReadStallNs, findings.WriteStallNs),
-            ("writes", findings.WriteStallNs, findings.ReadStallNs),
-        ];
-        foreach ((string kind, long? own, long? other) in kinds)
-        {
-            if (own is long known)
-            {
-                yield return $"{kind} {Units.Nanos(known)}";
-            }
-            else if (findings.StallNs is long longest && longest > other)
-            {
-                // This kind missed one fault, but had the longest wait at another, which the headline gives.
-                yield return $"{kind} at least {Units.Nanos(longest)}";
-            }
-        }
-    }
-
-    /// <summary>Formats a time rounded up to the end of its window, such as "within 100 ms".</summary>
-    public static string WithinWindow(long? nanos) => nanos is long ns
-        ? "within " + Units.Nanos(((ns / WindowSeries.WindowNs) + 1) * WindowSeries.WindowNs)
-        : Units.None;
 
     /// <summary>Returns the time from healing until the node caught up, or null if that was not observed.</summary>
     public static long? CatchUpNs(FaultMetrics? metrics) =>
@@ -223,8 +210,8 @@ internal static class FaultSentences
         + (rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "");
 
     /// <summary>Returns true if nodes were down only between two samples of the budget.</summary>
-    private static bool MissesFaults(BudgetMetrics budget, Findings findings) =>
-        budget.UntilOutage.BelowMostNs == 0 && findings.WhileDown is { Nodes: > 0 };
+    private static bool MissesFaults(BudgetMetrics budget, RunAnalysis analysis) =>
+        budget.UntilOutage.BelowMostNs == 0 && analysis.WhileDown is { Nodes: > 0 };
 
     private static string Budget(BudgetSpan span, string harm, string state)
     {
@@ -249,5 +236,69 @@ internal static class FaultSentences
             + (upgrade.TookNs is long took ? $", in {Units.Nanos(took)}" : "")
             + (upgrade.SlowestNs is long longest
                 ? $"; the slowest caught up {Units.Nanos(longest)} after it began serving" : "");
+    }
+
+    /// <summary>Returns null unless all faults are of one built-in kind.</summary>
+    private static string? OfOneKind(FaultRow[] faults, RunAnalysis analysis)
+    {
+        if (faults.DistinctBy(fault => (fault.Kind, IsOfOneNode(fault))).Count() > 1
+            || FaultKinds.Find(faults[0].Kind) is not { } kind)
+        {
+            return null;
+        }
+
+        if (!IsOfOneNode(faults[0]))
+        {
+            string times = faults.Length > 1 ? $", {Units.Count(faults.Length)} times" : "";
+            return kind.WordBetween is { } between ? $"Groups of nodes {Predicate(between, isPlural: true)}{times}" : null;
+        }
+
+        // The run may not know all nodes of a store that it did not start.
+        Manifest manifest = analysis.Run.Manifest;
+        int nodes = faults.DistinctBy(fault => fault.Node).Count();
+        string subject = manifest is { Attached: null, Nodes: > 1 }
+            ? $"{Units.Count(nodes)} of {Units.Count(manifest.Nodes, "node")}" : Units.Count(nodes, "node");
+        string text = $"{subject} {Predicate(kind.Word, nodes > 1)}";
+        if (faults.Length > nodes)
+        {
+            text += $", {Units.Count(faults.Length)} times in all";
+        }
+
+        int atOnce = faults.Max(fault => faults.Count(other => IsActive(other, fault.AppliedNs!.Value)));
+        if (atOnce < nodes)
+        {
+            text += atOnce <= 1 ? ", one at a time" : $", at most {Units.Count(atOnce)} at a time";
+        }
+
+        return text;
+    }
+
+    private static string Listed(FaultRow[] faults, RunData run)
+    {
+        string[] kinds = [.. faults.Select(fault => fault.Kind).Distinct()];
+        string names = kinds.Length > MaxKinds ? $"of {Units.Count(kinds.Length)} kinds" : string.Join(", ", kinds);
+        string verb = faults.Length == 1 ? "was" : "were";
+        bool areActions = kinds.All(kind => IsAction(kind, run));
+        return areActions ? $"{Units.Count(faults.Length, "action")} {verb} requested ({names})"
+            : $"{Units.Count(faults.Length, "fault")} {verb} injected ({names})";
+    }
+
+    private static bool IsAction(string kind, RunData run) =>
+        run.PlannedFaults.Any(fault => fault.Kind.IsAction && fault.Kind.Name == kind);
+
+    private static bool IsOfOneNode(FaultRow fault) =>
+        FaultText.TryTarget(fault.Node, out FaultTarget target) && target.Kind == TargetKind.Node;
+
+    private static bool IsActive(FaultRow fault, long nanos) => fault.AppliedNs <= nanos && !(fault.HealedNs < nanos);
+
+    /// <summary>Turns a kind's phrase into a predicate: "killed" into "was killed", "with slow links" into "had slow links".</summary>
+    private static string Predicate(string phrase, bool isPlural)
+    {
+        if (phrase.Split(' ', 2) is ["with", var thing])
+        {
+            return "had " + (isPlural ? thing.Replace("its ", "their ", StringComparison.Ordinal) : thing);
+        }
+
+        return (isPlural ? "were " : "was ") + phrase;
     }
 }

@@ -2,7 +2,7 @@ using System.Globalization;
 using System.Text;
 using System.Xml;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>A test case in a JUnit report. It passed unless it has a failure or skip reason.</summary>
 /// <param name="Suite">The name of the suite. CI servers group cases by it.</param>

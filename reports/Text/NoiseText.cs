@@ -2,13 +2,16 @@ using System.Globalization;
 using Testbed.Judging;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Describes the harness's own overhead and any outside interference with a measurement.</summary>
 public static class NoiseText
 {
     private const int MaxSpans = 3;
     private const string QuotaAdvice = ", and those pauses count as latency. Raise the quota, or pin CPUs instead";
+
+    /// <summary>Returns the suffix that marks a metric as possibly affected by other load on the machine.</summary>
+    public static string Doubt(bool isDisturbed) => isDisturbed ? " (disturbed)" : "";
 
     public static string Cpus(double cpus) => cpus.ToString("0.00", CultureInfo.InvariantCulture);
 

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Describes outages, both during a run and in its reports.</summary>
 public static class OutageText

@@ -1,6 +1,7 @@
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>
 /// Describes the distance to the store, and the time that operations waited in the client's own pool.

@@ -1,7 +1,7 @@
 using Testbed.Operations;
 using Testbed.Results;
 
-namespace Testbed.Reports;
+namespace Testbed.Reports.Text;
 
 /// <summary>Describes the load that the clients really put on the store, and the part that they held back.</summary>
 internal static class RequestText

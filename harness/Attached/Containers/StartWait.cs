@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Clients;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Attached.Containers;
 

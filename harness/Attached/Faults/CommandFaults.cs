@@ -9,7 +9,7 @@ using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Syntax;
 using Testbed.Injectors;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Attached.Faults;

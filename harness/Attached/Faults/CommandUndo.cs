@@ -5,7 +5,7 @@ using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Injectors;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Attached.Faults;
 

@@ -1,8 +1,9 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Attached.Survey;

@@ -1,6 +1,6 @@
 using Testbed.Clients;
 using Testbed.Clients.Connections;
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Attached.Survey;
 

@@ -1,5 +1,5 @@
 using Testbed.Clients;
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Attached.Survey;
 

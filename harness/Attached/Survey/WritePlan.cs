@@ -1,6 +1,6 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Attached.Survey;

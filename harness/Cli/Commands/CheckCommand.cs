@@ -2,12 +2,14 @@ using System.CommandLine;
 using System.Globalization;
 using System.Text.Json;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Load.Workloads;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
-using static Testbed.Reports.Units;
+using static Testbed.Evaluation.Units;
 
 namespace Testbed.Harness.Cli.Commands;
 

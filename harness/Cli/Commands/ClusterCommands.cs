@@ -6,7 +6,8 @@ using Testbed.Harness.Runs.Persistent;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
-using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Commands;
 

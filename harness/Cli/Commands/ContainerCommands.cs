@@ -1,5 +1,6 @@
 using System.CommandLine;
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Cli.Kube;
 using Testbed.Harness.Clusters;
@@ -8,7 +9,6 @@ using Testbed.Harness.Docker.Attached;
 using Testbed.Harness.Docker.Images;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Injectors;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 

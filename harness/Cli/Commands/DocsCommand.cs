@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
@@ -6,7 +7,6 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -53,7 +53,7 @@ internal static class ListCommand
                 run.RunId, manifest.Strategy, manifest.Workload,
                 summary is null
                     ? "incomplete" : summary.Complete
-                        ? Standing.Of(summary).Word.ToLowerInvariant()
+                        ? RunStatus.Of(summary).Word.ToLowerInvariant()
                         : summary.Verdict.Word() + ", incomplete",
                 measured.Count == 0 ? "" : Number(measured.Sum(o => o.GoodputPerSecond), "F0"),
                 P99(measured.Where(o => OperationNames.IsRead(o.Operation))),

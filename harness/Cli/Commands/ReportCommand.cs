@@ -1,9 +1,12 @@
 using System.CommandLine;
+using Testbed.Evaluation;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Reports;
+using Testbed.Reports.Png;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Commands;

@@ -2,7 +2,7 @@ using System.Text.RegularExpressions;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Doctor;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -1,10 +1,10 @@
 using System.CommandLine;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Cli.Commands;
 

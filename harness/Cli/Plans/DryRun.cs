@@ -1,4 +1,5 @@
 using System.Text.Json;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
@@ -10,6 +11,8 @@ using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Series.Searching;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Hunts;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Plans;
 

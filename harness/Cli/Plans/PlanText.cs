@@ -1,10 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

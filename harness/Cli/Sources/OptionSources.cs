@@ -3,7 +3,7 @@ using System.CommandLine.Parsing;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Sources;

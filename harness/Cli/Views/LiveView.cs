@@ -1,8 +1,10 @@
 using System.Globalization;
 using Spectre.Console;
 using Spectre.Console.Rendering;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Png;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;

@@ -1,6 +1,8 @@
 using System.Globalization;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Png;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;

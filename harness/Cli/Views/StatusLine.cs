@@ -1,6 +1,6 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;

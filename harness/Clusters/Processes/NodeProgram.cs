@@ -3,7 +3,7 @@ using Testbed.Clients.Exec;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Clusters.Processes;
 

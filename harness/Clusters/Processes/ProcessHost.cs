@@ -2,6 +2,7 @@ using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Net;
 using Testbed.Clients.Embedded;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters.Disks;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Clusters.Packets;
@@ -9,7 +10,7 @@ using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Clusters.Processes;

@@ -4,7 +4,7 @@ using Docker.DotNet.Models;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

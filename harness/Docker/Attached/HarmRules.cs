@@ -3,7 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

@@ -4,7 +4,7 @@ using Docker.DotNet.Models;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Docker.Images;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

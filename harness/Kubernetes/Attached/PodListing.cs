@@ -6,7 +6,7 @@ using Testbed.Clients;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Machine.Processes;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 

@@ -7,7 +7,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Kubernetes.Relays;
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 

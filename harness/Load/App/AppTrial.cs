@@ -1,5 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Load.App;

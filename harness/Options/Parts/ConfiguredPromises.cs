@@ -1,6 +1,6 @@
 using Testbed.Checker;
 using Testbed.Clients;
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Options.Parts;
 

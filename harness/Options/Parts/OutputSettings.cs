@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 
 namespace Testbed.Harness.Options.Parts;
 

@@ -3,7 +3,7 @@ using System.Security.Cryptography;
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using Testbed.Checker;
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Planning.DataSets;

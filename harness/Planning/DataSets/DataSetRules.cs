@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Workloads;
 using static Testbed.Harness.UsageException;
 

@@ -5,7 +5,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Planning.DataSets;
 

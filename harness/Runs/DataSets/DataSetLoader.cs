@@ -1,10 +1,10 @@
 using HdrHistogram;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.DataSets;

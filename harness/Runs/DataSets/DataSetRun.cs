@@ -1,9 +1,9 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Runs.DataSets;
 

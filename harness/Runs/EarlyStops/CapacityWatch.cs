@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Runs.EarlyStops;
 

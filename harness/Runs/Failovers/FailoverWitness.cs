@@ -8,7 +8,7 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;

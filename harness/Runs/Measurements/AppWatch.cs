@@ -1,7 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Load.App;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

@@ -1,6 +1,6 @@
 using System.Globalization;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

@@ -1,8 +1,9 @@
 using System.Collections.Concurrent;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

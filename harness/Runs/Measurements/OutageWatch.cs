@@ -1,7 +1,7 @@
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

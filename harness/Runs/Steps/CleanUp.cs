@@ -1,9 +1,9 @@
 using System.Text;
 using Testbed.Client;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;

@@ -1,10 +1,11 @@
 using System.Text;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness.Load;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

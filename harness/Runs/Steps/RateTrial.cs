@@ -1,6 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Runs.Steps;

@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Steps;

@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Verdicts;

@@ -1,8 +1,8 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Runs.Chaos;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Verdicts;

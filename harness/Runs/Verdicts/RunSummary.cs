@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Clients.Connections;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;

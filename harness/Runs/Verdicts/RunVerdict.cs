@@ -1,11 +1,12 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.EarlyStops;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using static System.FormattableString;
 

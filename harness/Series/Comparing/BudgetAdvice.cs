@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
-using Testbed.Reports;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Series.Comparing;

@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;

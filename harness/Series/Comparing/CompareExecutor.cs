@@ -1,9 +1,11 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Comparisons;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Comparing;

@@ -1,9 +1,10 @@
 using Testbed.Clients.Urls;
+using Testbed.Evaluation;
 using Testbed.Harness.Options;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Documents;
 
 namespace Testbed.Harness.Series.Comparing;
 

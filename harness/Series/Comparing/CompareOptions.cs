@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
@@ -6,7 +7,7 @@ using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Comparisons;
 using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Series.Comparing;

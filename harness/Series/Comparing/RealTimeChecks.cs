@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Series.Rounds;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Comparing;
 

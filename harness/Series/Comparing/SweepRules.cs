@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Comparing;
 

@@ -1,10 +1,11 @@
 using System.Text.RegularExpressions;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
 
 namespace Testbed.Harness.Series.Comparing;
 

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
@@ -56,14 +57,14 @@ internal static class GateExecutor
     /// Returns a passing result for identical node sources. Both sides use the same harness, so nothing else can
     /// differ.
     /// </summary>
-    private static GateFindings Same(GateOptions options, GateBuild baseline, GateBuild candidate) =>
+    private static GateResult Same(GateOptions options, GateBuild baseline, GateBuild candidate) =>
         Begin(options, baseline, candidate) with
         {
             Reason = "the nodes' source files are unchanged, and harness changes affect both sides equally",
             NotCounted = "nothing was built",
         };
 
-    private static GateFindings Begin(GateOptions options, GateBuild baseline, GateBuild candidate) => new()
+    private static GateResult Begin(GateOptions options, GateBuild baseline, GateBuild candidate) => new()
     {
         Verdict = GateVerdict.Passed,
         Store = options.Run.System.Facts.Title,
@@ -94,7 +95,7 @@ internal static class GateExecutor
         return StoreBuilds.SharedPaths(store).Select(path => $"changes to {path} (both sides share it)");
     }
 
-    private static async Task<GateFindings> CompareAsync(GateOptions options, Builds builds, RunSeries series)
+    private static async Task<GateResult> CompareAsync(GateOptions options, Builds builds, RunSeries series)
     {
         var (baseline, candidate) = await builds.FindAsync(options.Baseline, options.Candidate, series.Cancel);
         if (options.Run.System.BuiltIn is not null && !options.Force)
@@ -134,7 +135,7 @@ internal static class GateExecutor
     /// <summary>
     /// Compares the counters of both builds. A verdict of Passed means that the gate continues with the runs.
     /// </summary>
-    private static async Task<GateFindings> CountAsync(GateFindings findings, GateOptions options, RunSeries series)
+    private static async Task<GateResult> CountAsync(GateResult findings, GateOptions options, RunSeries series)
     {
         series.View.Note("measuring per-operation costs");
         var baseline = await CostProbe.CountAsync(findings.Baseline, [], series.Time, series.Cancel);

@@ -1,10 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Gate;

@@ -1,18 +1,19 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Runs;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;
 
 /// <summary>Runs the rounds that <see cref="SeriesJudge"/> asks for, until it gives a verdict.</summary>
-internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries series)
+internal sealed class GateRuns(GateOptions options, GateResult gate, RunSeries series)
 {
     private readonly LagLimit _lag = new(options.Run.Load);
     private TimeSpan _attemptBegan;
 
-    public async Task<GateFindings> MakeAsync()
+    public async Task<GateResult> MakeAsync()
     {
         var rounds = options.RoundsOf([gate.Baseline, gate.Candidate], _lag, series, Discard);
         if (await rounds.MakeTrialAsync() is [_, ..] trial && Take(trial) is { } failed)
@@ -52,7 +53,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
 
             gate.Series.Method = rounds.Method;
             Record(runs, isDiscarded: false);
-            series.View.Detail(FormattableString.Invariant($"after {gate.Series.Pairs} pairs: {gate.Series.Standing}"));
+            series.View.Detail(FormattableString.Invariant($"after {gate.Series.Pairs} pairs: {gate.Series.Progress}"));
         }
     }
 
@@ -81,7 +82,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
     /// <summary>
     /// Records the versions that ran. Returns the gate's final result if a run is unusable, and null otherwise.
     /// </summary>
-    private GateFindings? Take(IReadOnlyList<FinishedRun> round)
+    private GateResult? Take(IReadOnlyList<FinishedRun> round)
     {
         series.Cancel.ThrowIfCancellationRequested();
         gate = gate.Ran(isBaseline: true, round[0].Run.Manifest).Ran(isBaseline: false, round[1].Run.Manifest);
@@ -91,7 +92,7 @@ internal sealed class GateRuns(GateOptions options, GateFindings gate, RunSeries
         {
             if (VerdictOf(run) is { } end)
             {
-                var reason = $"run {run.RunId} of the {side} is {Standing.Of(run).Word}";
+                var reason = $"run {run.RunId} of the {side} is {RunStatus.Of(run).Word}";
                 return gate with { Verdict = end, Reason = reason, Cause = TableLayout.Printable(run.VerdictReason) };
             }
         }

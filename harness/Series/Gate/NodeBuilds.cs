@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Gate;
 

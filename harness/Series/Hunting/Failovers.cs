@@ -1,6 +1,6 @@
 using System.Collections.Immutable;
+using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

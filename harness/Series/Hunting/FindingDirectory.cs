@@ -1,13 +1,16 @@
 using System.Text.Json;
 using System.Text.RegularExpressions;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Load.Workloads;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Hunts;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

@@ -1,7 +1,8 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

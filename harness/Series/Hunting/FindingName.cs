@@ -1,7 +1,7 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

@@ -4,7 +4,7 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Doctor;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 using static System.FormattableString;
 

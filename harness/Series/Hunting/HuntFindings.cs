@@ -2,7 +2,8 @@ using System.Collections.Concurrent;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 using static System.FormattableString;
 

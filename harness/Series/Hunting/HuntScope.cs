@@ -1,6 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;

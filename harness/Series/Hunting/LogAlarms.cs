@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

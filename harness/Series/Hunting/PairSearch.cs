@@ -1,5 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 using static Testbed.Faults.FaultKinds;
 

@@ -1,9 +1,9 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Series.Rounds;
 

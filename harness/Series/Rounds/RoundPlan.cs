@@ -1,9 +1,9 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
@@ -5,7 +6,7 @@ using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using static System.FormattableString;
 

@@ -1,6 +1,6 @@
 using Testbed.Faults;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

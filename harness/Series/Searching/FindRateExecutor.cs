@@ -5,6 +5,8 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
+using Testbed.Reports.Rates;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Searching;
@@ -82,7 +84,7 @@ internal static class FindRateExecutor
             return exitCode.Value;
         }
 
-        var findings = new RateFindings
+        var findings = new RateSearchResult
         {
             Manifest = manifest,
             Asked = [.. options.Thresholds.All.Select(limit => limit.Text)],
@@ -98,7 +100,7 @@ internal static class FindRateExecutor
     }
 
     /// <summary>Writes the report. Prints the result even if writing fails.</summary>
-    private static void Report(RateFindings findings, string directory, IRunView view)
+    private static void Report(RateSearchResult findings, string directory, IRunView view)
     {
         var headline = RateReport.Headline(findings);
         string text;

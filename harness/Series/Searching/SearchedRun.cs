@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

@@ -4,6 +4,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Simulator;
 using static System.FormattableString;
 

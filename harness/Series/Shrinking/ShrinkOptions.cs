@@ -38,7 +38,7 @@ internal sealed record ShrinkOptions
         var summary = directory.ReadSummary()
             ?? throw new UsageException($"{directory.RunId} has no summary because the run did not finish");
         var symptom = Symptom.Of(summary) ?? throw new UsageException(
-            $"{directory.RunId} has no failure that faults could have caused: {Standing.Of(summary).Word}, "
+            $"{directory.RunId} has no failure that faults could have caused: {RunStatus.Of(summary).Word}, "
                 + summary.VerdictReason);
         return !run.Faults.AreAsked
             ? throw new UsageException($"{directory.RunId} had no faults, so there is nothing to shrink")

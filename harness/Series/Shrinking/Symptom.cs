@@ -1,5 +1,5 @@
 using Testbed.Checker;
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Shrinking;

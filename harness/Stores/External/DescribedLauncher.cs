@@ -3,7 +3,7 @@ using System.Text.RegularExpressions;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.External;
 

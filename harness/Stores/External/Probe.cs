@@ -8,7 +8,7 @@ using System.Text.RegularExpressions;
 using Testbed.Clients;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.External;
 

@@ -1,12 +1,12 @@
 using System.Text.Json;
 using Testbed.Checker;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Harness.Stores.Syntax;
 using Testbed.Operations;
-using Testbed.Reports;
 
 namespace Testbed.Harness.Stores.External;
 

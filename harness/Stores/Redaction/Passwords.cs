@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Testbed.Clients.Urls;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.Redaction;
 

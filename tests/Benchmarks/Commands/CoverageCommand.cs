@@ -1,6 +1,6 @@
 using Testbed.Benchmarks.Support;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Commands;

@@ -1,7 +1,9 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
@@ -40,7 +42,7 @@ internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
     public IEnumerable<StudyRunRow> Runs() =>
         from pair in Pairs.Index()
         from run in pair.Item
-        let findings = new Findings(run)
+        let findings = new RunAnalysis(run)
         select new StudyRunRow(
             Name, pair.Index + 1, SideOf(run), run.Manifest.StartedUtc, (long)run.Manifest.Seed, IsUsable(pair.Item),
             run.Summary.IsDisturbed, run.Summary.Disturbance?.StolenCpus, findings.Attempted,
@@ -61,7 +63,7 @@ internal sealed record StudyCell(string Name, IReadOnlyList<RunData[]> Pairs)
 
     private static string SideOf(RunData run) => run.Manifest.Labels[0];
 
-    private static double? LoadAfterCatchUp(Findings run)
+    private static double? LoadAfterCatchUp(RunAnalysis run)
     {
         var end = run.Clock.Nanos(0) + run.Run.Summary.MeasuredNs;
         var kills = run.Run.Summary.Faults.Where(fault => fault.Kind == FaultKinds.Kill.Name);

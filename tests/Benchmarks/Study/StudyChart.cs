@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
 
 namespace Testbed.Benchmarks.Study;
 
@@ -39,9 +40,9 @@ internal static class StudyChart
             Side = sides,
             Legend =
             [
-                new("Raft is better", CompareText.BaselineTone, LegendShape.Dot),
+                new("Raft is better", ComparisonText.BaselineTone, LegendShape.Dot),
                 new("equal or undecided", Tone.Muted, LegendShape.Dot),
-                new("ECC is better", CompareText.CandidateTone, LegendShape.Dot),
+                new("ECC is better", ComparisonText.CandidateTone, LegendShape.Dot),
             ],
         };
         return new Chart("ratios", "Where each store wins", "five nodes · 1 KiB values and workload a, unless named", [panel]);
@@ -51,8 +52,8 @@ internal static class StudyChart
     {
         var tone = row.Winner switch
         {
-            Winner.Ecc => CompareText.CandidateTone,
-            Winner.Raft => CompareText.BaselineTone,
+            Winner.Ecc => ComparisonText.CandidateTone,
+            Winner.Raft => ComparisonText.BaselineTone,
             _ => Tone.Muted,
         };
         var middle = Math.Log10(row.AdvantageOfEcc);

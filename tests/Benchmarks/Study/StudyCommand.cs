@@ -1,5 +1,6 @@
 using System.Text.RegularExpressions;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Png;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;

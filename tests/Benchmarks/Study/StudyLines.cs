@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
 using static Testbed.Benchmarks.Study.StudyMetrics;
 
 namespace Testbed.Benchmarks.Study;

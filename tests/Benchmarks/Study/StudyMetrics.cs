@@ -1,7 +1,7 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Benchmarks.Study;
@@ -64,7 +64,7 @@ internal static class StudyMetrics
     }
 
     /// <summary>Returns the share of its CPU quota that the busiest node used, or null without a quota.</summary>
-    private static double? ShareOfQuota(Findings run)
+    private static double? ShareOfQuota(RunAnalysis run)
     {
         var option = run.Run.Manifest.Options.GetValueOrDefault("node_cpus");
         if (!double.TryParse(option, CultureInfo.InvariantCulture, out var quota))
@@ -77,7 +77,7 @@ internal static class StudyMetrics
     }
 
     /// <summary>Returns the share of the machine's CPU time that was not idle during the measurement.</summary>
-    private static double? ShareOfMachine(Findings run)
+    private static double? ShareOfMachine(RunAnalysis run)
     {
         var start = run.Clock.Nanos(0);
         var end = start + run.Run.Summary.MeasuredNs;
@@ -98,7 +98,7 @@ internal static class StudyMetrics
     /// The limits of the links begin a moment after the measured time. Until then a closed loop runs many times as
     /// fast, which spoils every metric of the whole time. So only the windows count in which the queues have settled.
     /// </summary>
-    private static double LimitedGoodput(Findings run)
+    private static double LimitedGoodput(RunAnalysis run)
     {
         const long settleNanos = 300_000_000;
         const long window = WindowSeries.WindowNs;
@@ -111,12 +111,12 @@ internal static class StudyMetrics
     }
 
     /// <summary>The longest of these times over all kills of a run; null without a kill.</summary>
-    private static double? LongestMicros(Findings run, params Func<FaultMetrics, long?>[] times)
+    private static double? LongestMicros(RunAnalysis run, params Func<FaultMetrics, long?>[] times)
     {
         var kills = run.Run.Summary.Faults.Where(fault => fault.Kind == FaultKinds.Kill.Name);
         return kills.SelectMany(kill => times.Select(time => time(kill))).Max() / 1e3;
     }
 
-    private static Metric Own(string key, Func<Findings, double?> value) =>
+    private static Metric Own(string key, Func<RunAnalysis, double?> value) =>
         new(key, key, Direction.LowerIsBetter, value, number => Units.Three(number ?? double.NaN));
 }

@@ -1,5 +1,5 @@
 using CsvHelper;
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Benchmarks.Study;
 

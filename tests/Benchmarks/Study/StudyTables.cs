@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Testbed.Reports;
+using Testbed.Evaluation;
 
 namespace Testbed.Benchmarks.Study;
 

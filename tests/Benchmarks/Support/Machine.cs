@@ -1,8 +1,8 @@
 using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Runtime.Intrinsics.X86;
+using Testbed.Evaluation;
 using Testbed.Harness.Options;
-using Testbed.Reports;
 
 namespace Testbed.Benchmarks.Support;
 

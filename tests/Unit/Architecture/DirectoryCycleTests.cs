@@ -4,7 +4,7 @@ namespace Testbed.Tests.Unit.Architecture;
 public sealed class DirectoryCycleTests
 {
     private static readonly string[] ProductDirectories =
-        ["chaos", "clients", "harness", "judging", "nodes", "reports", "results", "workloads"];
+        ["chaos", "clients", "harness", "evaluation", "judging", "nodes", "reports", "results", "workloads"];
 
     [Fact]
     public void Directories_side_by_side_do_not_use_each_other_in_a_circle()

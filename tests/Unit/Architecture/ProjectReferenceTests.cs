@@ -29,21 +29,22 @@ public sealed class ProjectReferenceTests
         ["Links"] = [],
         ["Simulator"] = ["Raft", "Ecc", "Store", "Erasure", "Wire", "Log", "Faults", "Workloads", "Checker"],
         ["Judging"] = [],
-        ["Results"] = ["Checker", "Judging", "Workloads"],
-        ["Reports"] = ["Results", "Faults", "Checker", "Judging", "Workloads"],
-        ["Reports.Png"] = ["Reports"],
+        ["Results"] = ["Checker", "Workloads"],
+        ["Evaluation"] = ["Results", "Faults", "Checker", "Judging", "Workloads"],
+        ["Reports"] = ["Evaluation", "Results", "Faults", "Checker", "Judging", "Workloads"],
+        ["Reports.Png"] = ["Evaluation", "Reports"],
         ["Engine"] =
         [
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
-            "Judging", "Client.Abstractions",
+            "Judging", "Evaluation", "Client.Abstractions",
         ],
-        ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Reports"],
-        ["Kubernetes"] = ["Engine", "Clients", "Faults", "Injectors", "Results", "Reports"],
+        ["Docker"] = ["Engine", "Faults", "Injectors", "Results", "Evaluation", "Reports"],
+        ["Kubernetes"] = ["Engine", "Clients", "Faults", "Injectors", "Results", "Evaluation", "Reports"],
         ["Harness"] =
         [
             "Reports.Png",
             "Client", "Clients", "Workloads", "Faults", "Injectors", "Checker", "Results", "Reports", "Simulator",
-            "Judging", "Client.Abstractions",
+            "Judging", "Evaluation", "Client.Abstractions",
             "Engine", "Docker", "Kubernetes",
         ],
     };

@@ -69,7 +69,7 @@ public sealed class SourceTextTests
         line.StartsWith("    public ", StringComparison.Ordinal) && line.Count(c => c == '_') > 5;
 
     private static IEnumerable<string> Sources() =>
-        new[] { "nodes", "clients", "workloads", "chaos", "judging", "results", "reports", "harness", "tests" }
+        new[] { "nodes", "clients", "workloads", "chaos", "judging", "results", "evaluation", "reports", "harness", "tests" }
             .Select(directory => Path.Combine(ProjectReferenceTests.Root, directory))
             .SelectMany(directory => Directory.EnumerateFiles(directory, "*.cs", SearchOption.AllDirectories))
             .Where(file => !SourceText.IsBuilt(file));

@@ -48,7 +48,7 @@ public sealed partial class SystemNameTests
 
     /// <summary>All but those of the file in which the simulator finds a strategy's description.</summary>
     private static IEnumerable<(string File, string Text)> Lines() =>
-        from directory in (string[])["chaos", "clients", "harness", "judging", "nodes", "reports", "results", "workloads"]
+        from directory in (string[])["chaos", "clients", "harness", "evaluation", "judging", "nodes", "reports", "results", "workloads"]
         from path in Directory.EnumerateFiles(
             Path.Combine(ProjectReferenceTests.Root, directory), "*.cs", SearchOption.AllDirectories)
         let file = Path.GetRelativePath(ProjectReferenceTests.Root, path).Replace('\\', '/')

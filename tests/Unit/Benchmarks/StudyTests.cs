@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Benchmarks.Study;
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Results;
 using Testbed.Tests.Unit.Architecture;
 using static Testbed.Benchmarks.Study.StudyMetrics;

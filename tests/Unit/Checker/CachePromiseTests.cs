@@ -1,7 +1,7 @@
 using CsCheck;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Checker;

@@ -1,9 +1,9 @@
 using CsCheck;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Load.Workloads;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

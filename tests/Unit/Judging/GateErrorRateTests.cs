@@ -1,6 +1,6 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Architecture;
 

@@ -1,6 +1,6 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Judging;

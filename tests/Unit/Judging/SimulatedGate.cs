@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Reports;
 using Testbed.Tests.Unit.Runs;

@@ -2,6 +2,7 @@ using System.Text.RegularExpressions;
 using Testbed.Checker;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

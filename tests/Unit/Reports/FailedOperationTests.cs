@@ -1,7 +1,8 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -18,7 +19,7 @@ public sealed class FailedOperationTests
         Assert.Equal(
             "no update succeeded (1,475 tried)",
             SuccessRule.WhyNoProof([("read", 9, 9), ("update", 1475, 0)]));
-        Assert.Equal(new Standing("VALID, NO SUCCESS", Look.Open), Standing.Of(Run(1, refused: 1).Summary));
+        Assert.Equal(new RunStatus("VALID, NO SUCCESS", Look.Open), RunStatus.Of(Run(1, refused: 1).Summary));
     }
 
     [Fact]

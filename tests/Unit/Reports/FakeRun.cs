@@ -1,5 +1,5 @@
 using System.Globalization;
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

@@ -1,7 +1,9 @@
 using System.Text;
 using System.Text.Json;
 using Testbed.Checker;
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,4 +1,7 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -35,7 +38,7 @@ public sealed class NoiseTests
             Cpu = [new(21 * Second, Second, 2, 0.3, 0, 0, 1.7), new(22 * Second, Second, 2, 0.3, 1.7, 0, 0)],
         };
 
-        var marks = TimelineChart.Build(new Findings(run)).Panels.Single(p => p.Y.Label == "CPUs").Marks;
+        var marks = TimelineChart.Build(new RunAnalysis(run)).Panels.Single(p => p.Y.Label == "CPUs").Marks;
 
         Assert.Equal([0, 1.7], marks.OfType<LineMark>().Single(line => line.Name == "other programs").Ys);
         Assert.Equal([(14.0, 15.0)],
@@ -48,7 +51,7 @@ public sealed class NoiseTests
 
     private static string Headlines(string name, RunData run)
     {
-        Findings findings = new(run);
+        RunAnalysis findings = new(run);
         return string.Join('\n',
         [
             "== " + name, SummaryLine.Of(run), TimelineChart.Finding(findings),

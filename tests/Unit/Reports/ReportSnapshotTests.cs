@@ -1,8 +1,11 @@
 using System.Text.RegularExpressions;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
+using Testbed.Reports.Rates;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -131,7 +134,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
     {
         OperationCost put = new("raft", "put", 1024, 100, 1000, 500_000, 100, 500, 510_000, 900_000);
         CostSheet sheet = new() { Schema = "testbed.costs/1", Source = "unknown", Costs = [put] };
-        GateFindings gate = new()
+        GateResult gate = new()
         {
             Verdict = GateVerdict.Regression, Baseline = new GateBuild("old", "/old/testbed-node", "aot"),
             Candidate = new GateBuild("new", "/new/testbed-node", "aot"), Counted = sheet, VoidRuns = 1,
@@ -156,7 +159,7 @@ public sealed partial class ReportSnapshotTests : IDisposable
         Threshold limit = Threshold.Of("reads.p99", "<", 2000, "2ms");
         RunData[] runs =
             [.. new[] { 1, 2 }.Select(n => new FakeRun { Seconds = 3, Kills = 0, Slowness = n }.Build())];
-        RateReport.Write(new RateFindings
+        RateReport.Write(new RateSearchResult
         {
             Manifest = runs[0].Manifest, Asked = [limit.Text], Limits = [limit], Met = 1000, Missed = 2000,
             Runs = [.. runs.Select((run, i) =>

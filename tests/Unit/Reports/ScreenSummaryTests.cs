@@ -1,5 +1,8 @@
 using System.Text.RegularExpressions;
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -83,7 +86,7 @@ public sealed class ScreenSummaryTests
     [Fact]
     public void A_pause_of_the_harness_is_drawn_as_high_as_it_was_long()
     {
-        var findings = new Findings(new FakeRun().Build() with { Pauses = [new(9_000_000_000, 42_000_000, 80)] });
+        var findings = new RunAnalysis(new FakeRun().Build() with { Pauses = [new(9_000_000_000, 42_000_000, 80)] });
 
         var panel = Assert.Single(PausePanel.Of(findings, new TimeFrame(findings)));
 

@@ -1,8 +1,8 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

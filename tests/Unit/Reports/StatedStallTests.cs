@@ -1,6 +1,7 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -31,7 +32,7 @@ public sealed class StatedStallTests
     [Fact]
     public void A_stated_stall_is_never_longer_than_the_true_one_nor_much_shorter() => Histories.Sample(history =>
     {
-        Findings run = history.Analyse();
+        RunAnalysis run = history.Analyse();
 
         long?[] stated = [run.WriteStallNs, history.StallsReads ? run.ReadStallNs : null];
         foreach (long stall in stated.OfType<long>())
@@ -48,7 +49,7 @@ public sealed class StatedStallTests
         Histories.Sample(history =>
         {
             history = history with { StallsReads = true };
-            Findings run = history.Analyse();
+            RunAnalysis run = history.Analyse();
             foreach (bool isRead in (bool[])[true, false])
             {
                 if (history.FirstWait(isRead) is null && history.FirstWait(!isRead) > 10 * Usual
@@ -92,9 +93,9 @@ public sealed class StatedStallTests
             }),
         ];
 
-        Findings run = new(Plain with { Summary = Plain.Summary with { Faults = kills, Outages = [] } });
+        RunAnalysis run = new(Plain with { Summary = Plain.Summary with { Faults = kills, Outages = [] } });
 
-        Assert.Equal(expected, string.Join(", ", FaultSentences.Stalls(run)));
+        Assert.Equal(expected, string.Join(", ", StallText.ByKind(run)));
     }
 
     /// <param name="Kill">The position of the kill that stalls the store.</param>
@@ -106,7 +107,7 @@ public sealed class StatedStallTests
         public long? FirstWait(bool isRead) => DueTimes(isRead).Where(due => due >= Start && due < Start + Length)
             .Max(due => (long?)Took(isRead, due));
 
-        public Findings Analyse()
+        public RunAnalysis Analyse()
         {
             using OperationTimes times = new();
             foreach (bool isRead in (bool[])[true, false])
@@ -119,7 +120,7 @@ public sealed class StatedStallTests
 
             FaultRow[] kills = [.. Plain.Faults.Select(kill => kill with { ObservedNs = kill.AppliedNs })];
             var (faults, _) = Availability.Compute(Plain.Windows, kills, times: times);
-            return new Findings(Plain with { Summary = Plain.Summary with { Faults = faults, Outages = [] } });
+            return new RunAnalysis(Plain with { Summary = Plain.Summary with { Faults = faults, Outages = [] } });
         }
 
         private long Took(bool isRead, long due)

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;

@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Tests.Unit.Runs;
 
 namespace Testbed.Tests.Unit.Reports;

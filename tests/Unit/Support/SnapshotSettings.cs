@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using DiffEngine;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Tests.Unit.Support;
 

@@ -3,7 +3,7 @@ using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Runs;

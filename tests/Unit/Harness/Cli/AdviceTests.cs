@@ -60,7 +60,7 @@ public sealed class AdviceTests
     [Fact]
     public void No_message_or_bundled_file_points_to_the_manual_in_a_clone()
     {
-        string[] directories = ["chaos", "clients", "harness", "judging", "nodes", "reports", "results", "workloads"];
+        string[] directories = ["chaos", "clients", "harness", "evaluation", "judging", "nodes", "reports", "results", "workloads"];
         var code =
             from directory in directories
             from file in Files(directory, "*.cs")

@@ -4,7 +4,7 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 
 namespace Testbed.Tests.Unit.Cli;
 

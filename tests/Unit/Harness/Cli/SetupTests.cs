@@ -1,9 +1,9 @@
 using System.Text.Json;
+using Testbed.Evaluation;
 using Testbed.Harness;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Reports;
 using Testbed.Workloads.Properties;

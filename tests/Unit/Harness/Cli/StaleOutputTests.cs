@@ -3,7 +3,7 @@ using Testbed.Harness;
 using Testbed.Harness.Cli;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,6 +1,7 @@
 using System.Text;
 using System.Xml.Linq;
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

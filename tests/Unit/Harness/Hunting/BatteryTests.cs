@@ -2,7 +2,7 @@ using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Stores;
-using Testbed.Reports;
+using Testbed.Reports.Hunts;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

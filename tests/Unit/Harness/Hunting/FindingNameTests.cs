@@ -1,8 +1,8 @@
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -4,7 +4,7 @@ using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Runs;

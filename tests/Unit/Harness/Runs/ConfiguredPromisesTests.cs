@@ -1,7 +1,7 @@
 using Testbed.Clients.MySql;
+using Testbed.Evaluation;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Runs;
 

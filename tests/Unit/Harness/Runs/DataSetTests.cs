@@ -79,7 +79,7 @@ public sealed class DataSetTests : IDisposable
             late.TryGetValue(key, out var queue) && queue.TryDequeue(out var old) ? old : value;
         var summary = await RunAsync(VerdictKind.Valid, "--workload a --fail-fast true");
 
-        Assert.Equal("VALID, PARTLY JUDGED", Standing.Of(summary).Word);
+        Assert.Equal("VALID, PARTLY JUDGED", RunStatus.Of(summary).Word);
         Assert.Null(summary.Promises.Single(each => each.Promise == Promise.NoLostWrites).Held);
         Assert.True(late.Values.Sum(queue => queue.Count) < before);
     }

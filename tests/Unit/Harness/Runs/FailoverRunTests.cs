@@ -1,13 +1,16 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
@@ -78,7 +81,7 @@ public sealed partial class FailoverRunTests : IDisposable
             FinalState = new(left, ["n0", "n1"], [], []),
         };
 
-        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+        var headline = RunHeadline.Of(new RunAnalysis(run.Run with { Summary = summary }));
 
         Assert.Contains(words, headline.Whole, StringComparison.Ordinal);
     }
@@ -122,7 +125,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var split = run.Summary with { SplitBrains = [new SplitBrain(["n0", "n1"], 0, Second, Second, true)] };
         Assert.Contains(
             $"for 1.00 s. {lost:N0} acknowledged writes were lost, all in failover 2. 3 failovers",
-            RunHeadline.Of(new Findings(run.Run with { Summary = split })).Whole, StringComparison.Ordinal);
+            RunHeadline.Of(new RunAnalysis(run.Run with { Summary = split })).Whole, StringComparison.Ordinal);
     }
 
     [Theory]
@@ -155,7 +158,7 @@ public sealed partial class FailoverRunTests : IDisposable
         if (remedy is not null)
         {
             Assert.InRange(run.Summary.MeasuredNs / Second, 5, 12);
-            var headline = RunHeadline.Of(new Findings(run.Run));
+            var headline = RunHeadline.Of(new RunAnalysis(run.Run));
             Assert.Contains("found no free connection", headline.Answer, StringComparison.Ordinal);
             Assert.Contains(remedy, Assert.Single(headline.Next), StringComparison.Ordinal);
         }
@@ -195,7 +198,7 @@ public sealed partial class FailoverRunTests : IDisposable
 
         var run = Run(fault, limit);
 
-        var line = RunHeadline.Of(new Findings(run.Run)).Whole;
+        var line = RunHeadline.Of(new RunAnalysis(run.Run)).Whole;
         Assert.Equal(["n2"], Assert.Single(run.Summary.Failovers!.Attempts).Unasked!);
         Assert.Contains("n2 could not be asked", line, StringComparison.Ordinal);
         Assert.DoesNotMatch("(?i)nobody took over|took place", line);
@@ -237,7 +240,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var refusal = new SideOutage(start, start + (long)(seconds * Second), 9, HasEnded: true);
         var summary = run.Summary with { FreshWrites = new SideWriteMetrics(99, 90, 99, 99) { Outages = [refusal] } };
 
-        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Whole;
+        var lead = RunHeadline.Of(new RunAnalysis(run.Run with { Summary = summary })).Whole;
 
         Assert.Equal(isOwnOutage, lead.Contains("New connections failed for about 20.0 s", StringComparison.Ordinal));
         Assert.Equal(isOwnOutage, PhaseValues.WorstOutage(summary).Value > 10 * Second);
@@ -254,7 +257,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var outage = new SideOutage(start, start + (20 * Second), refused, HasEnded: true);
         var summary = run.Summary with { KeptWrites = new SideWriteMetrics(99, 90, 99, 1) { Outages = [outage] } };
 
-        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+        var headline = RunHeadline.Of(new RunAnalysis(run.Run with { Summary = summary }));
 
         Assert.Contains(words, headline.Whole, StringComparison.Ordinal);
         Assert.Equal(20 * Second, PhaseValues.WorstOutage(summary).Value);
@@ -286,7 +289,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var from = run.Summary.Failovers!.Attempts[failover].StartNs + (afterSeconds * Second);
         var summary = run.Summary with { Blind = [new BlindPeriod(from, from + (seconds * Second))] };
 
-        var findings = new Findings(run.Run with { Summary = summary });
+        var findings = new RunAnalysis(run.Run with { Summary = summary });
 
         Assert.Equal(rows, Rounded(string.Join('|', findings.Failovers.Select(IncidentText.WritesDown))));
         Assert.Contains("down for " + figures, Rounded(RunHeadline.Of(findings).Whole), StringComparison.Ordinal);
@@ -310,7 +313,7 @@ public sealed partial class FailoverRunTests : IDisposable
             MinLengthNs = seen.LengthNs - (isUncertain ? Second : 0),
             MaxLengthNs = hasEnded ? seen.LengthNs : null,
         };
-        var findings = new Findings(run.Run with { Summary = run.Summary with { Outages = [outage] } });
+        var findings = new RunAnalysis(run.Run with { Summary = run.Summary with { Outages = [outage] } });
 
         string[] figures =
         [
@@ -335,7 +338,7 @@ public sealed partial class FailoverRunTests : IDisposable
         };
         var summary = run.Summary with { Outages = [own, other] };
 
-        var headline = RunHeadline.Of(new Findings(run.Run with { Summary = summary }));
+        var headline = RunHeadline.Of(new RunAnalysis(run.Run with { Summary = summary }));
 
         Assert.Contains($"Apart from the failovers, reads and writes {words} for", headline.Whole, StringComparison.Ordinal);
     }
@@ -379,7 +382,7 @@ public sealed partial class FailoverRunTests : IDisposable
 
         var run = Run("--failovers=1", how);
 
-        Assert.Equal(("VALID, PARTLY JUDGED", exitCode), (Standing.Of(run.Summary).Word, run.Summary.ExitCode));
+        Assert.Equal(("VALID, PARTLY JUDGED", exitCode), (RunStatus.Of(run.Summary).Word, run.Summary.ExitCode));
         Assert.Contains("the cluster was not complete again", run.Summary.VerdictReason, StringComparison.Ordinal);
     }
 
@@ -455,7 +458,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var words = limit.Split(' ');
         var threshold = Threshold.Of(words[0], "<", long.Parse(words[2][..^1], provider: null) * Second, words[2]);
 
-        var lead = RunHeadline.Of(new Findings(run.Run with { Summary = summary })).Whole;
+        var lead = RunHeadline.Of(new RunAnalysis(run.Run with { Summary = summary })).Whole;
 
         Assert.Equal(isMet, threshold.Hold(summary).Finding.IsMet);
         Assert.Contains("writes were down for at least", lead, StringComparison.Ordinal);
@@ -490,7 +493,7 @@ public sealed partial class FailoverRunTests : IDisposable
         run = run with { Summary = run.Summary with { Outages = [outage] } };
         var length = bound + Units.Nanos(outage.WriteNs);
 
-        var labels = FailoverChart.Build(new Findings(run)).SelectMany(chart => chart.Panels)
+        var labels = FailoverChart.Build(new RunAnalysis(run)).SelectMany(chart => chart.Panels)
             .SelectMany(panel => panel.Marks.OfType<TextMark>());
 
         Assert.Equal(2, labels.Count(label => label.Text == length));
@@ -545,7 +548,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var outage = run.Summary.Outages![0];
         outage = outage with { StartNs = outage.StartNs - (seconds * Second) };
 
-        var headline = RunHeadline.Of(new Findings(run with { Summary = run.Summary with { Outages = [outage] } }));
+        var headline = RunHeadline.Of(new RunAnalysis(run with { Summary = run.Summary with { Outages = [outage] } }));
 
         Assert.Equal(isNamed, Regex.IsMatch(headline.Whole, @"failover 1 began [45]\.\d+ s before its kill"));
     }
@@ -588,7 +591,7 @@ public sealed partial class FailoverRunTests : IDisposable
         var writes = Assert.Single(run.Summary.Outages!);
         var reads = new Outage(writes.EndNs + Second, writes.EndNs + (2 * Second), Second, 0) { FaultIds = [1] };
 
-        var findings = new Findings(run with { Summary = run.Summary with { Outages = [writes, reads] } });
+        var findings = new RunAnalysis(run with { Summary = run.Summary with { Outages = [writes, reads] } });
 
         var incident = Assert.Single(findings.Incidents);
         Assert.Equal([writes, reads], incident.Outages);
@@ -607,7 +610,7 @@ public sealed partial class FailoverRunTests : IDisposable
         failover = failover with { TakeoverNs = failover.StartNs + (long)(seenAfter * Second) };
         run = run with { Summary = run.Summary with { Failovers = new FailoverMetrics(1, [failover]) } };
 
-        var label = FailoverChart.Build(new Findings(run)).Last().Panels[0].Marks.OfType<TextMark>().Single();
+        var label = FailoverChart.Build(new RunAnalysis(run)).Last().Panels[0].Marks.OfType<TextMark>().Single();
 
         Assert.Equal(isBehindDot, label.X > seenAfter);
     }
@@ -671,7 +674,7 @@ public sealed partial class FailoverRunTests : IDisposable
     {
         var run = Run("--duration=8s", "--fault=" + fault, "--failover-wait=" + wait);
 
-        Assert.Contains(sentence, RunHeadline.Of(new Findings(run.Run)).Whole, StringComparison.Ordinal);
+        Assert.Contains(sentence, RunHeadline.Of(new RunAnalysis(run.Run)).Whole, StringComparison.Ordinal);
     }
 
     [Theory]

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters;
@@ -7,7 +8,6 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Searching;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

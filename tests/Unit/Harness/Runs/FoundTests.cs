@@ -128,9 +128,9 @@ public sealed class FoundTests
     {
         var summary = Results.Sample.Summary("r", complete: true) with { Verdict = VerdictKind.Found,
         ExitCode = 0 };
-        Assert.Equal(new Standing("FOUND", Look.Open), Standing.Of(summary));
+        Assert.Equal(new RunStatus("FOUND", Look.Open), RunStatus.Of(summary));
         Assert.Equal(
-            new Standing("FOUND, LIMIT MISSED", Look.Open), Standing.Of(summary with { ExitCode = 1 }));
+            new RunStatus("FOUND, LIMIT MISSED", Look.Open), RunStatus.Of(summary with { ExitCode = 1 }));
     }
 
     private static (VerdictKind Verdict, string Reason, int ExitCode) Judge(

@@ -1,7 +1,9 @@
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;
@@ -91,7 +93,7 @@ public sealed class OverloadRunTests : IDisposable
         Assert.Equal((VerdictKind.Valid, 20), (run.Summary.Verdict, steps.All.Count));
         Assert.InRange(steps.LastKeptUp!.PlannedPerSecond, 190, 210);
         Assert.Matches(@"^VALID  The store kept up with (190|210)/s, and fell behind at 2[13]0/s; goodput peaked at (19\d|200)/s\.", run.Text);
-        Assert.Contains(RunDocument.Charts(new Findings(run.Run)), chart => chart.Name == "ramp");
+        Assert.Contains(RunDocument.Charts(new RunAnalysis(run.Run)), chart => chart.Name == "ramp");
         Assert.Contains("Latency of the answered operations", HtmlWriter.Write(RunDocument.Of(run.Run)), StringComparison.Ordinal);
     }
 

@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;

@@ -1,7 +1,7 @@
 using System.Globalization;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Support;
 

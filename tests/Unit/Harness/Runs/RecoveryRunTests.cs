@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Workloads;
 
@@ -139,7 +140,7 @@ public sealed class RecoveryRunTests
 
         using var run = new QueueRun(new QueueScenario(200, stages));
 
-        var findings = new Findings(run.Data);
+        var findings = new RunAnalysis(run.Data);
         Assert.Equal(RunQuestion.Recovery, findings.Question);
         Assert.Null(StageFigures.CapacityOf(findings));
         Assert.DoesNotContain("fell behind at", run.Text, StringComparison.Ordinal);
@@ -154,7 +155,7 @@ public sealed class RecoveryRunTests
 
         using var run = new QueueRun(load, $"--limit=recovery < {limit}");
 
-        var findings = new Findings(run.Data);
+        var findings = new RunAnalysis(run.Data);
         Assert.Equal(isMet, Assert.Single(run.Summary.Limits).IsMet);
         Assert.StartsWith("at least ", StageFigures.RecoveryOrBound(findings), StringComparison.Ordinal);
         Assert.Null(StageFigures.RecoveryMicros(findings));
@@ -172,7 +173,7 @@ public sealed class RecoveryRunTests
 
         Assert.Equal((isMet, exitCode), (Assert.Single(run.Summary.Limits).IsMet, run.Summary.ExitCode));
         Assert.Contains("may have recovered much sooner", run.Text, StringComparison.Ordinal);
-        Assert.Null(StageFigures.RecoveryMicros(new Findings(run.Data)));
+        Assert.Null(StageFigures.RecoveryMicros(new RunAnalysis(run.Data)));
     }
 
     [Fact]
@@ -180,7 +181,7 @@ public sealed class RecoveryRunTests
     {
         using var run = new QueueRun(Load((40, 3), (50, 7)) with { TimesOut = true, Fault = (3000, 3000) });
 
-        Assert.NotNull(RunHeadline.FailedShare(new Findings(run.Data)));
+        Assert.NotNull(RunHeadline.FailedShare(new RunAnalysis(run.Data)));
     }
 
     private static QueueScenario Load(params (int Rate, int Seconds)[] stages) =>

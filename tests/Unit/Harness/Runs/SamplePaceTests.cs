@@ -1,6 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Runs.Measurements;
-using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Runs;
 

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Load;
@@ -10,7 +11,6 @@ using Testbed.Harness.Runs.Verdicts;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.BuiltIn;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -34,10 +34,10 @@ public sealed class VerdictTests : IDisposable
 
         var allowed = Summarise(new TestRun { AllowOutage = true }, silent);
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok), (allowed.Verdict, allowed.ExitCode));
-        Assert.Equal(new Standing("VALID, NO SUCCESS", Look.Open), Standing.Of(allowed));
+        Assert.Equal(new RunStatus("VALID, NO SUCCESS", Look.Open), RunStatus.Of(allowed));
 
         var one = Summarise(new TestRun(), Reads(ok: 1, failed: 5008, p99Us: 400));
-        Assert.Equal(new Standing("VALID", Look.Good), Standing.Of(one));
+        Assert.Equal(new RunStatus("VALID", Look.Good), RunStatus.Of(one));
     }
 
     [Fact]
@@ -117,7 +117,7 @@ public sealed class VerdictTests : IDisposable
         var summary = Summarise(options, Reads(100, 0, 100) with { GoodputPerSecond = 79.96 });
         Assert.Equal(ExitCodes.Missed, summary.ExitCode);
         Wording.Hold(summary.VerdictReason);
-        Assert.Equal(new Standing("VALID, LIMIT MISSED", Look.Open), Standing.Of(summary));
+        Assert.Equal(new RunStatus("VALID, LIMIT MISSED", Look.Open), RunStatus.Of(summary));
     }
 
     [Theory]

@@ -1,9 +1,10 @@
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;
@@ -24,7 +25,7 @@ public sealed partial class WholeRunTests
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
         Assert.InRange(Assert.Single(summary.Cache!.Recoveries).WarmAfterNs!.Value, 2 * Second, 7 * Second);
         Assert.Equal(summary.Cache.HitRatio, ThresholdMetrics.Find("hit_ratio")!.Of(summary, PhaseNames.Measured).Value);
-        var timeline = TimelineChart.Build(new Findings(RunData.Load(directory.FullPath)));
+        var timeline = TimelineChart.Build(new RunAnalysis(RunData.Load(directory.FullPath)));
         Assert.Null(Assert.Single(timeline.Panels, panel => panel.Title == "Hit ratio").Empty);
 
         // The final read fills nothing.

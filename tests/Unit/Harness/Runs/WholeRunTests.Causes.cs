@@ -2,10 +2,10 @@ using System.Text;
 using CsCheck;
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;
@@ -44,7 +44,7 @@ public sealed partial class WholeRunTests
     {
         var summary = RunWith(Durable.With(Promise.Converges), [damage]);
 
-        Assert.Equal((cause, word), (summary.Causes[0].Kind, Standing.Of(summary).Word));
+        Assert.Equal((cause, word), (summary.Causes[0].Kind, RunStatus.Of(summary).Word));
     }
 
     [Theory]
@@ -168,17 +168,17 @@ public sealed partial class WholeRunTests
         Assert.Single(names[JudgedSubject.Fault]);
         Assert.Equal(Replicas, names[JudgedSubject.Replica].Count());
         Assert.All(summary.Judgements, each => Assert.Equal(each.Result == JudgedResult.Held, each.Because == ""));
-        Assert.Equal(summary.Causes.Count == 0, Standing.Of(summary).Look == Look.Good);
+        Assert.Equal(summary.Causes.Count == 0, RunStatus.Of(summary).Look == Look.Good);
         if (summary.Promises.Any(each => each is { IsPromised: true, Held: not true }))
         {
-            Assert.NotEqual(Look.Good, Standing.Of(summary).Look);
+            Assert.NotEqual(Look.Good, RunStatus.Of(summary).Look);
         }
     }
 
     /// <summary>UNKNOWN and VOID both say that there is no result.</summary>
     private static int Gravity(Summary summary) => summary.Verdict switch
     {
-        VerdictKind.Valid => Standing.Of(summary).Look == Look.Good ? 0 : 1,
+        VerdictKind.Valid => RunStatus.Of(summary).Look == Look.Good ? 0 : 1,
         VerdictKind.Found => 2,
         VerdictKind.Invalid => 4,
         _ => 3,

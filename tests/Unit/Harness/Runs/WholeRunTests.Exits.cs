@@ -24,7 +24,7 @@ public sealed partial class WholeRunTests
 
         var summary = RunBriefly(fault);
 
-        Assert.Equal(word, Standing.Of(summary).Word);
+        Assert.Equal(word, RunStatus.Of(summary).Word);
         Assert.Contains(
             summary.Notes.Append(summary.VerdictReason), text => text.Contains($"exit code {code}", StringComparison.Ordinal));
     }
@@ -54,7 +54,7 @@ public sealed partial class WholeRunTests
 
         var summary = RunBriefly("kill:n0@100ms for 400ms", "kill:n1@200ms for 100ms", "kill:n2@200ms for 100ms");
 
-        Assert.Equal(word, Standing.Of(summary).Word);
+        Assert.Equal(word, RunStatus.Of(summary).Word);
         Assert.Equal(["n1", "n2"], summary.Causes.Select(cause => cause.Node));
         Assert.Equal(ReplicaState.Equal, summary.Replicas?.State);
         Assert.Equal(summary.Verdict == VerdictKind.Invalid, Suspects.In(summary).Any());

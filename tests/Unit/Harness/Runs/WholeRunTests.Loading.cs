@@ -1,6 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Options;
-using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;

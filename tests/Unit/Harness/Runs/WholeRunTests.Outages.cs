@@ -1,7 +1,8 @@
 using System.Collections.Concurrent;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;
@@ -24,7 +25,7 @@ public sealed partial class WholeRunTests
         var (summary, directory) = Run(With("kill:n1@2s for 1s"));
 
         var outage = Assert.Single(summary.Outages!);
-        var findings = new Findings(RunData.Load(directory.FullPath));
+        var findings = new RunAnalysis(RunData.Load(directory.FullPath));
         Assert.InRange(outage.LengthNs / Milli, 1_250, 1_400);
         Assert.All([summary.Faults[0].WriteStallNs, findings.WriteStallNs], each => Assert.Equal(outage.WriteNs, each));
         Assert.Equal(new KeyOutageMetrics(outage.ReadNs, outage.WriteNs), summary.KeyOutage);

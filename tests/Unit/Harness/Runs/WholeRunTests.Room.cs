@@ -62,7 +62,7 @@ public sealed partial class WholeRunTests
         Assert.InRange(summary.MeasuredNs, 3 * Second, 4 * Second);
         Assert.Contains(summary.Causes, cause => cause.Kind == CauseKind.EndedEarly);
         Assert.NotEqual(ExitCodes.Ok, summary.ExitCode);
-        Assert.NotEqual(Look.Good, Standing.Of(summary).Look);
+        Assert.NotEqual(Look.Good, RunStatus.Of(summary).Look);
     }
 
     [Theory]

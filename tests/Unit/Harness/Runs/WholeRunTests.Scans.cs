@@ -1,10 +1,11 @@
 using System.Text;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 

@@ -1,12 +1,12 @@
 using Testbed.Checker;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Runs;

@@ -2,7 +2,10 @@ using System.Globalization;
 using System.Net;
 using System.Text.RegularExpressions;
 using CsCheck;
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -123,7 +126,7 @@ public sealed partial class WholeRunTests
         var (summary, directory) = test.Run(test.Options with { Records = records, DurationNanos = 9 * Second });
 
         var run = RunData.Load(directory.FullPath);
-        var headline = RunHeadline.Of(new Findings(run));
+        var headline = RunHeadline.Of(new RunAnalysis(run));
         var answer = headline.Whole;
         var text = SummaryForms.Render(run, width: TableLayout.Unlimited);
         var page = WebUtility.HtmlDecode(Regex.Replace(HtmlWriter.Write(RunDocument.Of(run)), "<[^>]*>", " "));

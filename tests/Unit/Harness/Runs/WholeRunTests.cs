@@ -1,4 +1,5 @@
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Clusters;
@@ -8,7 +9,6 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Runs.Steps;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Clusters;
 using Testbed.Tests.Unit.Results;
@@ -88,7 +88,7 @@ public sealed partial class WholeRunTests : IDisposable
 
         var (summary, directory) = Run(With("kill:n1@2s for 4s"));
 
-        var findings = new Findings(RunData.Load(directory.FullPath));
+        var findings = new RunAnalysis(RunData.Load(directory.FullPath));
         Assert.Equal((VerdictKind.Valid, isDisturbed), (summary.Verdict, summary.IsDisturbed));
         Assert.Equal(1000, summary.Instrument!.CpuMicrosPerOperation, 10.0);
         Assert.Equal(1.5 / 8, summary.Disturbance!.OtherCpus!.Value, 0.01);
@@ -140,7 +140,7 @@ public sealed partial class WholeRunTests : IDisposable
         _store.Data.Script = operation => IsDead(operation) ? Outcome.Unknown : null;
         var (summary, directory) = Run(With(fault) with { DurationNanos = 12 * Second });
         var recomputed = new RecomputedSummary(directory.FullPath);
-        var findings = new Findings(RunData.Load(directory.FullPath));
+        var findings = new RunAnalysis(RunData.Load(directory.FullPath));
 
         Assert.Equal(VerdictKind.Valid, summary.Verdict);
         Assert.False(recomputed.Disagreements().Any(), string.Join('\n', recomputed.Disagreements()));
@@ -269,7 +269,7 @@ public sealed partial class WholeRunTests : IDisposable
         After(PhaseNames.Steady, 1_000, () => _host.Refuses = _ => 1);
         var (summary, _) = Run(OnDisk(fault) with { AllowOutage = allowOutage });
         Assert.Equal((VerdictKind.Valid, ExitCodes.Ok, true), Ending(summary));
-        Assert.Equal(new Standing("VALID, REFUSED TO START", Look.Open), Standing.Of(summary));
+        Assert.Equal(new RunStatus("VALID, REFUSED TO START", Look.Open), RunStatus.Of(summary));
         Assert.Equal(Enumerable.Repeat(ReactionKind.RefusedToStart, refusing), summary.Reactions!.Select(r => r.Kind));
     }
 

@@ -1,9 +1,9 @@
 using Microsoft.Extensions.Time.Testing;
+using Testbed.Evaluation;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Reports;
 using Testbed.Tests.Unit.Results;

@@ -1,9 +1,9 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Gate;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Series;

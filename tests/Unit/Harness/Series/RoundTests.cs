@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Rounds;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Runs;

@@ -1,9 +1,11 @@
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Comparing;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Comparisons;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Reports;

@@ -1,6 +1,7 @@
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Topologies;
@@ -30,7 +31,7 @@ internal sealed class TopologyJudge(Attempt attempt)
 
     private bool WarnsOfBypass => attempt.Text.Contains(" of web names ", StringComparison.Ordinal);
 
-    private RunHeadline Headline => field ??= RunHeadline.Of(new Findings(attempt.Run!.Run));
+    private RunHeadline Headline => field ??= RunHeadline.Of(new RunAnalysis(attempt.Run!.Run));
 
     /// <summary>The other server that acknowledged writes of the victim's shard during the fault, or null.</summary>
     private ModelServer? Substitute => Cluster.Acknowledged.FindLast(write =>

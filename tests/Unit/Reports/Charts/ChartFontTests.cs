@@ -1,5 +1,6 @@
 using SkiaSharp;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Png;
 
 namespace Testbed.Tests.Unit.Reports;
 

@@ -1,8 +1,13 @@
 using System.Xml.Linq;
 using SkiaSharp;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Png;
+using Testbed.Reports.Rendering;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -17,7 +22,7 @@ public class ChartTests
     [MemberData(nameof(Shapes))]
     public void Every_metric_of_every_shape_of_run_draws_as_svg_without_nonsense(string shape)
     {
-        foreach (Chart chart in RunDocument.Charts(new Findings(Run(shape))))
+        foreach (Chart chart in RunDocument.Charts(new RunAnalysis(Run(shape))))
         {
             string svg = SvgRenderer.Render(chart);
 
@@ -35,7 +40,7 @@ public class ChartTests
     [InlineData("fault budget")]
     public void Every_panel_of_a_png_has_its_title_and_something_drawn(string shape)
     {
-        foreach (Chart chart in RunDocument.Charts(new Findings(Run(shape))))
+        foreach (Chart chart in RunDocument.Charts(new RunAnalysis(Run(shape))))
         {
             using SKBitmap bitmap = SKBitmap.Decode(PngRenderer.Render(chart));
 
@@ -52,17 +57,17 @@ public class ChartTests
     [Fact]
     public void An_absent_kind_of_operation_is_said_and_not_drawn()
     {
-        Chart spectrum = LatencySpectrumChart.Build(new Findings(Run("read only")));
+        Chart spectrum = LatencySpectrumChart.Build(new RunAnalysis(Run("read only")));
 
         Wording.Hold(spectrum.Panels[1].Empty);
-        Wording.Hold(TimelineChart.Build(new Findings(Run("nothing"))).Title);
+        Wording.Hold(TimelineChart.Build(new RunAnalysis(Run("nothing"))).Title);
     }
 
     [Fact]
     public void The_title_of_the_timeline_is_its_finding()
     {
-        Chart quiet = TimelineChart.Build(new Findings(new FakeRun().Build()));
-        Chart gap = TimelineChart.Build(new Findings(new FakeRun { Gap = true }.Build()));
+        Chart quiet = TimelineChart.Build(new RunAnalysis(new FakeRun().Build()));
+        Chart gap = TimelineChart.Build(new RunAnalysis(new FakeRun { Gap = true }.Build()));
 
         Wording.Hold(quiet.Title);
         Assert.EndsWith(", writes 800 ms", gap.Title, StringComparison.Ordinal);
@@ -76,9 +81,9 @@ public class ChartTests
         RunData run = new FakeRun().Build();
         run = run with { Faults = [.. run.Faults.Select(fault => fault with { Kind = kind })] };
 
-        Wording.Hold(TimelineChart.Build(new Findings(run)).Title);
+        Wording.Hold(TimelineChart.Build(new RunAnalysis(run)).Title);
         Assert.EndsWith(
-            " in degraded", LatencySpectrumChart.Build(new Findings(run)).Title, StringComparison.Ordinal);
+            " in degraded", LatencySpectrumChart.Build(new RunAnalysis(run)).Title, StringComparison.Ordinal);
     }
 
     [Fact]
@@ -89,14 +94,14 @@ public class ChartTests
         RunData rare = run with { Nodes = [.. run.Nodes.DistinctBy(row => (row.Node, row.TNs / apart))] };
         Assert.Equal(Drawn(run), Drawn(rare));
 
-        static IEnumerable<string> Drawn(RunData data) => ResourcesChart.Build(new Findings(data)).Panels
+        static IEnumerable<string> Drawn(RunData data) => ResourcesChart.Build(new RunAnalysis(data)).Panels
             .Where(panel => panel.Empty is null).Select(panel => panel.Title);
     }
 
     [Fact]
     public void Every_panel_over_time_shades_the_faults_and_the_first_two_name_them()
     {
-        Findings findings = new(new FakeRun { Kills = 2 }.Build());
+        RunAnalysis findings = new(new FakeRun { Kills = 2 }.Build());
         foreach (Chart chart in (Chart[])[TimelineChart.Build(findings), ResourcesChart.Build(findings)])
         {
             Panel[] panels = [.. chart.Panels.Where(p => p.Empty is null)];
@@ -110,7 +115,7 @@ public class ChartTests
     [Fact]
     public void The_fault_budget_stands_below_the_faults_where_it_is_known()
     {
-        Panel panel = TimelineChart.Build(new Findings(Run("fault budget"))).Panels[2];
+        Panel panel = TimelineChart.Build(new RunAnalysis(Run("fault budget"))).Panels[2];
 
         Wording.Hold(panel.Title);
         LineMark[] lines = [.. panel.Marks.OfType<LineMark>().Where(line => line.Name is not null)];
@@ -130,7 +135,7 @@ public class ChartTests
         {
             Id = i, AppliedNs = run.Faults[0].AppliedNs + (i * 200_000_000L), HealedNs = null,
         })];
-        Panel panel = TimelineChart.Build(new Findings(run with { Faults = faults })).Panels[0];
+        Panel panel = TimelineChart.Build(new RunAnalysis(run with { Faults = faults })).Panels[0];
         TextMark[] names = [.. panel.Marks.OfType<TextMark>().OrderBy(t => t.X)];
         Assert.InRange(names.Length, 2, 12);
         Assert.Contains(names, n => n.Text.EndsWith(" more", StringComparison.Ordinal));
@@ -148,7 +153,7 @@ public class ChartTests
             ? r with { StorePayloadBytes = null, NetworkTxBytes = null }
             : r)];
 
-        Chart chart = ResourcesChart.Build(new Findings(run with { Nodes = rows }));
+        Chart chart = ResourcesChart.Build(new RunAnalysis(run with { Nodes = rows }));
 
         LineMark all = chart.Panels.Single(
             p => p.Title == "Stored values").Marks.OfType<LineMark>().First();
@@ -160,7 +165,7 @@ public class ChartTests
     [Fact]
     public void The_mean_of_goodput_does_not_reach_across_an_outage()
     {
-        Findings findings = new(new FakeRun { Gap = true, WriteShare = 0.5 }.Build());
+        RunAnalysis findings = new(new FakeRun { Gap = true, WriteShare = 0.5 }.Build());
 
         double[] mean = TimelineChart.GoodputMean(findings.Writes, findings);
 
@@ -186,7 +191,7 @@ public class ChartTests
 
         recorded.Recorder.Finish(800 * ms);
         recorded.DirectoryPath.Write(FakeRun.Nothing().Manifest);
-        Findings run = new(RunData.Load(recorded.DirectoryPath.FullPath));
+        RunAnalysis run = new(RunData.Load(recorded.DirectoryPath.FullPath));
 
         Assert.Equal([100, 100, 0, 0, 0, 0, 500, 100], GoodputScale.For(run).Values(run.Reads));
     }
@@ -196,7 +201,7 @@ public class ChartTests
     {
         RunData run = new FakeRun().Build();
         FaultRow brief = run.Faults[0] with { HealedNs = run.Faults[0].AppliedNs + 100_000_000 };
-        Findings findings = new(run with { Faults = [brief, run.Faults[1] with { Kind = "partition" }] });
+        RunAnalysis findings = new(run with { Faults = [brief, run.Faults[1] with { Kind = "partition" }] });
 
         Assert.StartsWith(
             "while 1 node was away (partition n3, the 10.0 s until healing began)", FaultSentences.Costs(findings).First(), StringComparison.Ordinal);
@@ -205,7 +210,7 @@ public class ChartTests
     [Fact]
     public void A_spectrum_ends_where_its_samples_end()
     {
-        Findings findings = new(new FakeRun().Build());
+        RunAnalysis findings = new(new FakeRun().Build());
 
         (double[] xs, double[] ys) = LatencySpectrumChart.Curve(
             [.. findings.Run.Latencies.Where(l =>

@@ -1,5 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

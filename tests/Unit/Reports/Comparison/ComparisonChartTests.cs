@@ -1,8 +1,11 @@
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Planning;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 using Testbed.Tests.Unit.Runs;
 
@@ -114,7 +117,7 @@ public sealed partial class ComparisonChartTests
             ObservedNs = kill.ObservedNs - earlier, HealRequestedNs = kill.ObservedNs - earlier,
             HealedNs = kill.ObservedNs - earlier,
         };
-        Findings run = new(plain with { Faults = [transfer, kill] });
+        RunAnalysis run = new(plain with { Faults = [transfer, kill] });
 
         AlignedRun prepared = Assert.Single(AlignedRun.Of(run));
 

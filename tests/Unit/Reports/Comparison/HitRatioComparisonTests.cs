@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

@@ -1,4 +1,7 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

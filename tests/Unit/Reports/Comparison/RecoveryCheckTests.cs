@@ -1,5 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Gate;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -152,7 +152,7 @@ public sealed class SoakCheckTests
         select check.Name;
 
     private static FailState? Judge(Metric check, RunData baseline, RunData candidate) =>
-        new CheckFinding(
+        new CheckOutcome(
             check, check.Check!.Margin, "soak",
             Enumerable.Repeat(new RunPair(new(baseline), new(candidate)), 5)).State;
 

@@ -1,5 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

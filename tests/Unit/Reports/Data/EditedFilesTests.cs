@@ -1,7 +1,10 @@
 using System.Text;
 using System.Text.Json;
 using System.Text.Json.Nodes;
+using Testbed.Evaluation;
 using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -128,7 +131,7 @@ public sealed class EditedFilesTests : IDisposable
     private string Render()
     {
         RunData run = RunData.Load(_directory.FullPath);
-        Findings findings = new(run);
+        RunAnalysis findings = new(run);
         return SummaryForms.Render(run) + HtmlWriter.Write(RunDocument.Of(findings.Run));
     }
 

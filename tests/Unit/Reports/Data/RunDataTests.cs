@@ -1,4 +1,9 @@
+using Testbed.Evaluation;
 using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Png;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -14,7 +15,7 @@ public sealed class RunUpgradeTests
         Assert.Null(Old.Summary.Outages);
         Assert.Null(Old.Summary.WhileDown);
         Assert.Null(PhaseValues.WorstOutage(Old.Summary).Value);
-        Assert.All(new Findings(Old).WhileDown!.Operations, each => Assert.Null(each.OfferedP99Us));
+        Assert.All(new RunAnalysis(Old).WhileDown!.Operations, each => Assert.Null(each.OfferedP99Us));
     }
 
     [Fact]
@@ -22,8 +23,8 @@ public sealed class RunUpgradeTests
     {
         RunData listed = Old with { Summary = Old.Summary with { Outages = [] } };
 
-        Assert.Equal(800_000_000, new Findings(Old).WriteStallNs);
-        Assert.Null(new Findings(listed).WriteStallNs);
+        Assert.Equal(800_000_000, new RunAnalysis(Old).WriteStallNs);
+        Assert.Null(new RunAnalysis(listed).WriteStallNs);
     }
 
     [Fact]

@@ -1,6 +1,7 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Gate;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -31,7 +32,7 @@ public sealed class GateLeakTests
         Gen.Select(Gen.Int[0, 5_000], Gen.Int[40, 400], Gen.Int[1, 4], Gen.Int[1, 50]).Sample(
             (warmUp, leak, soaks, percent) =>
             {
-                CheckFinding growth = Growth(Series(new(percent / 100.0), warmUp, warmUp + leak, soaks));
+                CheckOutcome growth = Growth(Series(new(percent / 100.0), warmUp, warmUp + leak, soaks));
 
                 Assert.True(growth.State > FailState.Kept);
                 Assert.Equal(Loaded / 10, growth.Limit - growth.Baseline);
@@ -126,7 +127,7 @@ public sealed class GateLeakTests
             series.Add(new(Grown("leak", 240, 400_000), Grown("leak", 1_400, 400_000)));
         }
 
-        CheckFinding growth = Growth(series);
+        CheckOutcome growth = Growth(series);
         Assert.Equal((state, rounds < 3), (growth.State, growth.Samples.NeedsLeakRound));
         Assert.Contains(words, growth.Sentence, StringComparison.Ordinal);
         Assert.Equal("leak", growth.Example.Candidate.Run.Manifest.Round);
@@ -150,7 +151,7 @@ public sealed class GateLeakTests
         GateSeries equal = Series(new(0.1), 220, 220, soaks: 1);
         foreach (GateSeries series in new[] { Series(new(0.1), 220, 245, soaks: 1), once, equal })
         {
-            GateFindings gate = Gate(GateVerdict.Undecided, series) with { Doubt = GateDoubt.Suspicion };
+            GateResult gate = Gate(GateVerdict.Undecided, series) with { Doubt = GateDoubt.Suspicion };
 
             Wording.Hold(GateHeadline.Sentence(gate));
             Assert.Contains(Growth(series).Sentence, GateCoverage.From(gate).NotRuledOut);
@@ -162,7 +163,7 @@ public sealed class GateLeakTests
     /// <summary>Returns the rule by which a default gate judges the growth of memory.</summary>
     internal static RepeatRule GrowthRule() => Growth(Series(new(0.1), 0, 0, soaks: 1)).Samples.Rule!;
 
-    private static CheckFinding Growth(GateSeries series) =>
+    private static CheckOutcome Growth(GateSeries series) =>
         series.Checks.Single(check => check.Metric.Name == "memory-growth");
 
     /// <summary>Adds a main round, and soak rounds in which the sides grow by the given megabytes.</summary>
@@ -191,7 +192,7 @@ public sealed class GateLeakTests
         Nodes = [.. Plain.Nodes.Select(row => row with { RssBytes = (Loaded + (grownMegabytes * Mega)) / 5 })],
     };
 
-    private static GateFindings Gate(GateVerdict verdict, GateSeries series) => new()
+    private static GateResult Gate(GateVerdict verdict, GateSeries series) => new()
     {
         Verdict = verdict, Series = series, Baseline = new("old", "", ""), Candidate = new("new", "", ""),
         Allowed = 0.1, Seconds = 1, BudgetSeconds = 1,

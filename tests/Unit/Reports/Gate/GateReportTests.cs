@@ -1,7 +1,11 @@
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Gate;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -34,7 +38,7 @@ public sealed class GateReportTests : IDisposable
     [Fact]
     public void A_regression_of_counters_is_in_every_file_and_needs_no_run()
     {
-        GateFindings gate = Gate(GateVerdict.Regression) with
+        GateResult gate = Gate(GateVerdict.Regression) with
         {
             Costs = Compare(Put with { Messages = 1100 }),
         };
@@ -58,7 +62,7 @@ public sealed class GateReportTests : IDisposable
     [Fact]
     public void Runs_leave_the_page_that_compares_them_and_say_what_would_have_been_seen()
     {
-        GateFindings gate = Gate(GateVerdict.Passed);
+        GateResult gate = Gate(GateVerdict.Passed);
         for (int round = 0; round < 3; round++)
         {
             gate.Series.Add(new(Save(round), Save(round)));
@@ -77,7 +81,7 @@ public sealed class GateReportTests : IDisposable
     [Fact]
     public void A_limit_is_missed_where_most_runs_of_the_candidate_miss_it()
     {
-        GateFindings gate = Gate(GateVerdict.Missed) with { VoidRuns = 1 };
+        GateResult gate = Gate(GateVerdict.Missed) with { VoidRuns = 1 };
         gate.Series.Add(new(Save(0, false), Save(0, true)));
         gate.Series.Add(new(Save(0, false), Save(0, false)));
         Assert.False(Assert.Single(gate.Series.Limits).IsMissed);
@@ -123,7 +127,7 @@ public sealed class GateReportTests : IDisposable
     [Fact]
     public void Builds_of_the_same_files_are_said_to_be_such()
     {
-        GateFindings gate = Gate(GateVerdict.Passed) with
+        GateResult gate = Gate(GateVerdict.Passed) with
         {
             Baseline = new GateBuild("git:main (1234567)", "", ""), Reason = "nothing has changed", Counted = null,
             NotCounted = "for nothing was built",
@@ -137,7 +141,7 @@ public sealed class GateReportTests : IDisposable
     [Fact]
     public void The_cause_of_a_void_gate_is_below_the_headline_and_in_every_file()
     {
-        GateFindings gate = Gate(GateVerdict.Void) with { Reason = "a run failed", Cause = "n0 exited" };
+        GateResult gate = Gate(GateVerdict.Void) with { Reason = "a run failed", Cause = "n0 exited" };
 
         string text = GateReport.Write(gate, _temporary.In("gate"), 100);
 
@@ -174,7 +178,7 @@ public sealed class GateReportTests : IDisposable
     private static CostSheet Sheet(OperationCost cost) =>
         new() { Schema = "testbed.costs/1", Source = "unknown", Costs = [cost] };
 
-    private static GateFindings Gate(GateVerdict verdict) => new()
+    private static GateResult Gate(GateVerdict verdict) => new()
     {
         Verdict = verdict, Baseline = new GateBuild("old", "/old/testbed-node", "aot"),
         Candidate = new GateBuild("new", "/new/testbed-node", "aot"), Counted = Sheet(Put),

@@ -1,7 +1,10 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;
@@ -113,7 +116,7 @@ public sealed class BrowserTests
         CsvRows.Write(directory.LatencyPath, run.Latencies);
         CsvRows.Write(directory.FaultsPath, run.Faults);
         CsvRows.Write(directory.NodesPath, run.Nodes);
-        Findings findings = new(RunData.Load(directory.FullPath));
+        RunAnalysis findings = new(RunData.Load(directory.FullPath));
         string page = temporary.In("run.html");
         File.WriteAllText(page, HtmlWriter.Write(RunDocument.Of(findings.Run)));
 

@@ -1,5 +1,8 @@
 using System.Text.Json.Nodes;
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 using Testbed.Tests.Unit.Support;
@@ -27,7 +30,7 @@ public sealed class FirstScreenTests
         string largest = (string)screen["largest"]!;
 
         Assert.Matches(answer, largest);
-        Assert.StartsWith($"{Standing.Of(run.Summary).Word}  {largest}",
+        Assert.StartsWith($"{RunStatus.Of(run.Summary).Word}  {largest}",
             SummaryForms.Render(run, width: 1000), StringComparison.Ordinal);
         Assert.Contains(tile, Texts("tiles"));
         Assert.Equal(chart == "timeline", Texts("tiles").Contains("goodput"));

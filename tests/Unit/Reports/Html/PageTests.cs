@@ -1,8 +1,15 @@
 using System.Security.Cryptography;
 using System.Text;
 using System.Text.Json.Nodes;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Png;
+using Testbed.Reports.Rendering;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -121,7 +128,7 @@ public sealed class PageTests : IDisposable
     [Fact]
     public void What_the_script_reads_are_the_numbers_that_are_drawn()
     {
-        Findings findings = new(new FakeRun { Seconds = 20, Gap = true }.Build());
+        RunAnalysis findings = new(new FakeRun { Seconds = 20, Gap = true }.Build());
         JsonNode data = JsonNode.Parse(ChartData.Json(TimelineChart.Build(findings))!)!;
         JsonNode goodput = data["panels"]![3]!;
         JsonNode windows = goodput["series"]![0]!;
@@ -288,7 +295,7 @@ public sealed class PageTests : IDisposable
 
     private static string Page(RunData run)
     {
-        Findings findings = new(run);
+        RunAnalysis findings = new(run);
         return HtmlWriter.Write(RunDocument.Of(findings.Run));
     }
 

@@ -1,6 +1,6 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Judging;
-using Testbed.Reports;
 
 namespace Testbed.Tests.Unit.Reports;
 

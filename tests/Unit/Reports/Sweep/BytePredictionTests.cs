@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
 using Testbed.Results;
 using Testbed.Store;
 using Testbed.Wire;

@@ -1,6 +1,10 @@
 using System.Xml.Linq;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Png;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -33,7 +37,7 @@ public sealed class LoadFigureTests
     [Fact]
     public void A_point_is_the_geometric_mean_of_its_usable_runs()
     {
-        Findings[] runs = [Run(1000), Run(1000, slowness: 4), Run(1000, slowness: 100, VerdictKind.Invalid)];
+        RunAnalysis[] runs = [Run(1000), Run(1000, slowness: 4), Run(1000, slowness: 100, VerdictKind.Invalid)];
 
         LoadFigure figure = LoadFigure.Of(runs.Select(run => ("a", run)))!;
 
@@ -52,28 +56,28 @@ public sealed class LoadFigureTests
         Dictionary<string, IReadOnlyList<string>> spec = new() { [option] = [value] };
         other = other with { Manifest = other.Manifest with { Spec = spec } };
 
-        Assert.Equal(["ECC", label], CurveLabels.Of([("x", Run(1000)), ("y", new Findings(other))]).Select(r => r.Label));
+        Assert.Equal(["ECC", label], CurveLabels.Of([("x", Run(1000)), ("y", new RunAnalysis(other))]).Select(r => r.Label));
     }
 
     [Fact]
     public void A_curve_is_named_after_the_client_settings_that_differ()
     {
-        (string, Findings)[] runs = [("x", With("database=a, write_concern=1")), ("x", With("database=a"))];
+        (string, RunAnalysis)[] runs = [("x", With("database=a, write_concern=1")), ("x", With("database=a"))];
 
         Assert.Equal(["ECC, write_concern 1", "ECC"], CurveLabels.Of(runs).Select(run => run.Label));
 
-        static Findings With(string settings)
+        static RunAnalysis With(string settings)
         {
             RunData run = Run(100).Run;
             Dictionary<string, string> options = new() { ["settings"] = settings };
-            return new Findings(run with { Manifest = run.Manifest with { Options = options } });
+            return new RunAnalysis(run with { Manifest = run.Manifest with { Options = options } });
         }
     }
 
     [Fact]
     public void Two_sweeps_with_equal_options_get_a_curve_each()
     {
-        (string, Findings)[] runs = [("old", Run(100)), ("old", Run(200)), ("new", Run(100)), ("new", Run(200))];
+        (string, RunAnalysis)[] runs = [("old", Run(100)), ("old", Run(200)), ("new", Run(100)), ("new", Run(200))];
 
         Assert.Equal(["ECC, old", "ECC, new"], CurveLabels.Of(runs).Select(run => run.Label).Distinct());
     }
@@ -90,6 +94,6 @@ public sealed class LoadFigureTests
         Assert.Distinct(placed);
     }
 
-    private static Findings Run(double rate, double slowness = 1, VerdictKind verdict = VerdictKind.Valid) =>
+    private static RunAnalysis Run(double rate, double slowness = 1, VerdictKind verdict = VerdictKind.Valid) =>
         new(new FakeRun { Seconds = 2, Kills = 0, Rate = rate, Slowness = slowness, Verdict = verdict }.Build());
 }

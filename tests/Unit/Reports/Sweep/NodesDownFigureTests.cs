@@ -1,6 +1,9 @@
 using System.Xml.Linq;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Png;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,8 +1,14 @@
 using System.Globalization;
 using System.Text.Json.Nodes;
 using System.Xml.Linq;
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Png;
+using Testbed.Reports.Rendering;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

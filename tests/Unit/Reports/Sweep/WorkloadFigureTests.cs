@@ -1,5 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Reports;
+using Testbed.Reports.Charts;
+using Testbed.Reports.Comparisons;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Png;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

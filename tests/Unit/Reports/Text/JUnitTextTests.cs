@@ -1,5 +1,6 @@
 using System.Xml.Linq;
-using Testbed.Reports;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

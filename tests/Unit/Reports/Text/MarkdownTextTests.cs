@@ -1,4 +1,4 @@
-using Testbed.Reports;
+using Testbed.Reports.Documents;
 
 namespace Testbed.Tests.Unit.Reports;
 

@@ -1,4 +1,6 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Runs;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;
@@ -48,7 +50,7 @@ public sealed class RecoverySentenceTests
             var run = new FakeRun().Build();
             RecoveryMetrics recovery = new(run.Summary.Faults[0].Id, 0, 0, 9_000_000_000, state, null);
             var summary = run.Summary with { Recoveries = [recovery with { Shortfall = shortfall }] };
-            return FaultSentences.Costs(new Findings(run with { Summary = summary })).Last();
+            return FaultSentences.Costs(new RunAnalysis(run with { Summary = summary })).Last();
         }
     }
 
@@ -59,7 +61,7 @@ public sealed class RecoverySentenceTests
     {
         var run = new FakeRun().Build();
         BudgetSpan span = new(2, belowNanos == 0 ? 2 : 0, belowNanos);
-        Findings findings = new(run with { Summary = run.Summary with { Budget = new BudgetMetrics(span, span) } });
+        RunAnalysis findings = new(run with { Summary = run.Summary with { Budget = new BudgetMetrics(span, span) } });
 
         var sentences = FaultSentences.Around(findings);
 
@@ -80,9 +82,9 @@ public sealed class RecoverySentenceTests
             Phases = [.. run.Summary.Phases.Select(phase => phase == last ? phase with { Name = lastPhase } : phase)],
         };
 
-        var news = OverloadNews.Of(new Findings(run with { Summary = summary }));
+        var messages = OverloadMessages.Of(new RunAnalysis(run with { Summary = summary }));
 
-        Assert.Equal(leads, news.Any());
+        Assert.Equal(leads, messages.Any());
     }
 
     [Fact]

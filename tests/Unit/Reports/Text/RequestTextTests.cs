@@ -1,5 +1,5 @@
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,4 +1,5 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Reports;

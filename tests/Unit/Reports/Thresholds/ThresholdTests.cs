@@ -1,4 +1,6 @@
-using Testbed.Reports;
+using Testbed.Evaluation;
+using Testbed.Reports.Documents;
+using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 
@@ -249,7 +251,7 @@ public sealed class ThresholdTests
 
         var judged = ThresholdCheck.Judge(ThresholdCheck.JudgeLosses(run, limits), limits);
 
-        Assert.Equal((word, exitCode), (Standing.Of(judged).Word, judged.ExitCode));
+        Assert.Equal((word, exitCode), (RunStatus.Of(judged).Word, judged.ExitCode));
     }
 
     [Fact]
@@ -275,7 +277,7 @@ public sealed class ThresholdTests
 
         run = run.WithCauses(new Cause(CauseKind.AllowedAnomaly, "a stale read"), new Cause(kind, "a cause"));
 
-        Assert.Equal((word, exitCode), (Standing.Of(run).Word, run.ExitCode));
+        Assert.Equal((word, exitCode), (RunStatus.Of(run).Word, run.ExitCode));
     }
 
     private static Threshold Parse(string text)

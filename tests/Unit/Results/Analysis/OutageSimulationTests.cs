@@ -1,6 +1,7 @@
 using CsCheck;
+using Testbed.Evaluation;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Charts;
 using Testbed.Results;
 using Testbed.Tests.Unit.Reports;
 using static Testbed.Tests.Unit.Results.SimulatedStore;
@@ -107,7 +108,7 @@ public sealed class OutageSimulationTests
             Assert.Equal(run.Outages.Select(Essence), run.Announced().Select(Essence));
 
             var summary = data.Summary with { Outages = run.Outages, Phases = Phases };
-            var bars = new TimeFrame(new Findings(data with { Summary = summary })).Lane().Marks.OfType<BoxMark>()
+            var bars = new TimeFrame(new RunAnalysis(data with { Summary = summary })).Lane().Marks.OfType<BoxMark>()
                 .Where(box => box.Tone == Tone.Purple).OrderBy(box => box.X1).ToList();
             Assert.Equal(run.Outages.Count, bars.Count);
             Assert.All(run.Outages.Zip(bars), each =>

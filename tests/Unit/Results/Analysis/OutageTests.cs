@@ -1,7 +1,7 @@
-using Testbed.Checker;
 using CsCheck;
+using Testbed.Checker;
 using Testbed.Operations;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Results;

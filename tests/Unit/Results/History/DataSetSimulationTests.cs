@@ -1,9 +1,9 @@
 using CsCheck;
 using Testbed.Checker;
+using Testbed.Evaluation;
 using Testbed.Harness.Planning.DataSets;
 using Testbed.Harness.Runs.DataSets;
 using Testbed.Operations;
-using Testbed.Reports;
 using Testbed.Results;
 using Testbed.Workloads;
 

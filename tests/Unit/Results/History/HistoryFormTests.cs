@@ -259,7 +259,7 @@ public sealed class HistoryFormTests
             {"process":"p\u009b","type":"ok","value":"v\u0007\n\u202e"}
             """u8.ToArray()), cancel: Cancel).Counterexamples);
         Wording.Hold(example.Violation.Explanation);
-        var chart = new Testbed.Reports.CounterexampleChart(example);
+        var chart = new Testbed.Reports.Charts.CounterexampleChart(example);
         Assert.Equal(
             (@"Key k\u001b[31m: phantom", @"read v\u0007\u000a\u202e"),
             (chart.Build("").Title, chart.Words(example.Operations[0])));

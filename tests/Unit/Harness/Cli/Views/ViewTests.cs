@@ -3,7 +3,7 @@ using Testbed.Harness.Cli;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
-using Testbed.Reports;
+using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Cli;
