@@ -1,7 +1,6 @@
 using System.Globalization;
 using Testbed.Judging;
 using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;

@@ -1,6 +1,5 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports;

@@ -1,5 +1,4 @@
 using Testbed.Judging;
-using Testbed.Results;
 
 namespace Testbed.Evaluation;
 
@@ -118,7 +117,9 @@ public static class RoundKinds
             ?? new(new(run.Manifest.Round!, Weight: 0));
     }
 
-    /// <summary>Completes a list, because the finished runs that it is applied to may come from another series.</summary>
+    /// <summary>
+    /// Completes a list, because the finished runs that it is applied to may come from another series.
+    /// </summary>
     internal static IEnumerable<RoundKind> WithAllOthers(IEnumerable<RoundKind> kinds) =>
         kinds.Concat(OfGate).Concat(OfWorkloads).DistinctBy(kind => kind.Name);
 }

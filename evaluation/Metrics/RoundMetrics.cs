@@ -122,7 +122,8 @@ internal static class RoundMetrics
     /// </summary>
     private static void FavourFailover(List<Metric> all)
     {
-        int place = all.FindIndex(metric => metric is { Round.MeasuresFailover: true, IsMixture: false, IsStall: true });
+        int place =
+            all.FindIndex(metric => metric is { Round.MeasuresFailover: true, IsMixture: false, IsStall: true });
         if (place >= 0)
         {
             double others = all.Where((m, i) => i != place && !m.IsPrimary && !m.IsCounted).Sum(m => m.AlphaWeight);

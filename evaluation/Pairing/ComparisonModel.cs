@@ -44,7 +44,9 @@ internal sealed record ComparedPoint(
         ?? (metric.Metric.IsMixture ? Pair?.FindOfFile(metric.Metric) : null);
 }
 
-/// <summary>The verdicts of all sides in all cells. They are computed once so that text, charts and HTML agree.</summary>
+/// <summary>
+/// The verdicts of all sides in all cells. They are computed once so that text, charts and HTML agree.
+/// </summary>
 internal sealed class ComparisonModel
 {
     /// <param name="areChosen">See <see cref="Comparability.Of"/>.</param>
@@ -118,7 +120,9 @@ internal sealed class ComparisonModel
         return new ComparisonModel(plan, runs, (_, side) => side == 0 ? null : pair);
     }
 
-    /// <summary>Returns a sweep over finished runs. Null unless both sides cover the same two or more value sizes.</summary>
+    /// <summary>
+    /// Returns a sweep over finished runs. Null unless both sides cover the same two or more value sizes.
+    /// </summary>
     public static ComparisonModel? OfSizes(IReadOnlyList<RunData> baseline, IReadOnlyList<RunData> candidate)
     {
         int?[] found = SizesOf(baseline);

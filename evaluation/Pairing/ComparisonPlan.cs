@@ -52,7 +52,8 @@ public sealed record ComparisonPlan(IReadOnlyList<string> Sides, IReadOnlyList<S
 
     /// <summary>Pairs a side with its baseline. Returns null for a baseline, and if no round has both runs.</summary>
     /// <param name="areChosen">See <see cref="Comparability.Of"/>.</param>
-    internal PairedRuns? Pair(IReadOnlyList<ComparedRun> runs, int cell, int side, ComparisonRules rules, bool areChosen)
+    internal PairedRuns? Pair(
+        IReadOnlyList<ComparedRun> runs, int cell, int side, ComparisonRules rules, bool areChosen)
     {
         int first = BaselineCell(cell);
         (RunData Baseline, RunData Own)[] rounds =

@@ -3,7 +3,9 @@ using Testbed.Results;
 
 namespace Testbed.Evaluation;
 
-/// <summary>Pairs the runs of a baseline and a candidate, and derives the samples and verdicts of each metric.</summary>
+/// <summary>
+/// Pairs the runs of a baseline and a candidate, and derives the samples and verdicts of each metric.
+/// </summary>
 internal sealed class PairedRuns
 {
     private readonly ILookup<string, RunPair> pairs;
@@ -186,7 +188,8 @@ internal sealed class PairedRuns
         return new PairedMetric(metric.Key, metric.Label, metric.Direction, baseline, candidate, noise)
         {
             IsCounted = metric.IsCounted, IsPrimary = decides ?? metric.IsPrimary, Precision = metric.Precision,
-            IsTail = metric.IsTail, IsSliced = isSliced, IsSteady = metric.Precision == Evaluation.Metrics.SteadyPrecision,
+            IsTail = metric.IsTail, IsSliced = isSliced,
+            IsSteady = metric.Precision == Evaluation.Metrics.SteadyPrecision,
             AlphaWeight = decides == true ? 1 : metric.AlphaWeight, Round = metric.Round.Name,
             FailOn = [.. Rules.FailOn.Where(rule => MetricOf(rule)?.Key == metric.Key)],
             Seeds = [.. own.Select(pair => pair.Baseline.Run.Manifest.Seed)],

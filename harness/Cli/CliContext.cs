@@ -1,4 +1,5 @@
 using System.CommandLine;
+using Testbed.Evaluation;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
@@ -9,7 +10,6 @@ using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Series.Shrinking;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

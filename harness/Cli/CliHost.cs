@@ -4,6 +4,7 @@ using System.Globalization;
 using System.Runtime.InteropServices;
 using System.Text;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes;
@@ -11,7 +12,6 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Injectors;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

@@ -1,5 +1,4 @@
-using Testbed.Reports.Comparisons;
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Options;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,4 +1,4 @@
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli;

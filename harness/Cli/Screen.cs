@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli;
 

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Docker.DotNet.Models;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Clusters.Links;
@@ -10,7 +11,6 @@ using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
-using Testbed.Reports.Text;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
 namespace Testbed.Harness.Docker;

@@ -1,11 +1,11 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

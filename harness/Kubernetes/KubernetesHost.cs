@@ -1,11 +1,11 @@
 using System.Security.Cryptography;
 using k8s;
 using k8s.Models;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Injectors;
-using Testbed.Reports.Text;
 using static Testbed.Harness.Clusters.Containers.ContainerLayout;
 
 namespace Testbed.Harness.Kubernetes;

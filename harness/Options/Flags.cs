@@ -6,7 +6,6 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Operations;
-using Testbed.Reports.Documents;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Options;

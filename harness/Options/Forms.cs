@@ -6,7 +6,6 @@ using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports.Text;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Options;

@@ -156,7 +156,7 @@ public sealed partial record RunSpec
     }
 
     /// <summary>Formats the spec as arguments of <c>harness run</c>.</summary>
-    public override string ToString() => string.Join(' ', Arguments.Select(Reports.Text.ShellWord.Quote));
+    public override string ToString() => string.Join(' ', Arguments.Select(Evaluation.ShellWord.Quote));
 
     /// <summary>Returns true if both specs set the same options in the same order.</summary>
     public bool Equals(RunSpec? other) => other is not null && WithPasswords().SequenceEqual(other.WithPasswords());

@@ -1,6 +1,5 @@
 using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Options;
 

@@ -8,7 +8,6 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using static Testbed.Harness.UsageException;
 

@@ -1,8 +1,8 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Planning;
 

@@ -1,9 +1,9 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Planning;
 

@@ -5,7 +5,6 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Simulator;
 using Testbed.Workloads;

@@ -1,4 +1,3 @@
-using Testbed.Evaluation;
 using Testbed.Reports.Charts;
 using Testbed.Results;
 

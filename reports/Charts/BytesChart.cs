@@ -1,6 +1,5 @@
 using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports.Hunts;
 using Testbed.Reports.Text;
 using Testbed.Results;
 

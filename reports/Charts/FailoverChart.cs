@@ -17,7 +17,8 @@ internal static class FailoverChart
     private const string Takeovers = "successor seen";
 
     /// <summary>Returns the charts of a series of failovers, beginning with the roles.</summary>
-    public static IEnumerable<Chart> Build(RunAnalysis analysis) => RolesChart.Build(analysis).Concat(Aligned(analysis));
+    public static IEnumerable<Chart> Build(RunAnalysis analysis) =>
+        RolesChart.Build(analysis).Concat(Aligned(analysis));
 
     private static IEnumerable<Chart> Aligned(RunAnalysis analysis)
     {

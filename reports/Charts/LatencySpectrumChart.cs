@@ -1,5 +1,4 @@
 using Testbed.Operations;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Reports.Charts;

@@ -1,4 +1,3 @@
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Reports.Charts;

@@ -1,4 +1,3 @@
-using Testbed.Reports.Hunts;
 using Testbed.Reports.Text;
 using Testbed.Results;
 

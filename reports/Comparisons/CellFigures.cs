@@ -87,7 +87,8 @@ internal sealed class CellFigures
 
     private Chart Percentiles()
     {
-        IReadOnlyList<string> operations = OperationWords.Sorted(Runs.SelectMany(run => run.Total).Select(o => o.Operation));
+        IReadOnlyList<string> operations =
+            OperationWords.Sorted(Runs.SelectMany(run => run.Total).Select(o => o.Operation));
         Mark[][] marks = [.. operations.Select(name => points.SelectMany(point => Curve(point, name)).ToArray())];
         Axis x = WithFewTicks(AxisScales.Percentile(3.2));
         Axis y = ComparisonTimeline.LatencyAxis("latency", marks);

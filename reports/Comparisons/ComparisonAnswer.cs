@@ -55,7 +55,8 @@ internal static class ComparisonAnswer
                 Sentence(contrast.Candidate, ofCandidate, winsOfCandidate),
                 Sentence(contrast.Baseline, ofBaseline, winsOfBaseline),
                 Doubt(contrast, winsOfCandidate > 0, winsOfBaseline > 0),
-                winsOfCandidate > 0 && winsOfBaseline > 0 ? null : LargestOpen(contrast, winsOfCandidate - winsOfBaseline),
+                winsOfCandidate > 0 && winsOfBaseline > 0 ? null
+                    : LargestOpen(contrast, winsOfCandidate - winsOfBaseline),
                 Unanswered(contrast),
             ];
             return string.Join(' ', sentences.OfType<string>());
@@ -111,7 +112,8 @@ internal static class ComparisonAnswer
     {
         string[] names =
         [
-            .. contrast.Results.Where(result => result.Outcome is { HasNoAnswer: true, Verdict: MetricVerdict.Inconclusive })
+            .. contrast.Results
+                .Where(result => result.Outcome is { HasNoAnswer: true, Verdict: MetricVerdict.Inconclusive })
                 .Where(result => !result.Metric.IsOfStages).Select(result => NameOf(result.Metric)).Distinct(),
         ];
         return names.Length == 0 ? null : $"Too many operations failed for {Units.List(names)}.";

@@ -5,10 +5,14 @@ using Testbed.Results;
 
 namespace Testbed.Reports.Comparisons;
 
-/// <summary>Builds the report on any comparison: its answer, its figure of ratios, its table, and the details.</summary>
+/// <summary>
+/// Builds the report on any comparison: its answer, its figure of ratios, its table, and the details.
+/// </summary>
 internal static class ComparisonDocument
 {
-    /// <summary>With more cells, the figure of ratios would not fit a screen, and the charts by axis say more.</summary>
+    /// <summary>
+    /// With more cells, the figure of ratios would not fit a screen, and the charts by axis say more.
+    /// </summary>
     private const int MaxRatioCells = 6;
 
     /// <summary>Counters for the ECC client's extra work outside the fast path, which predictions exclude.</summary>
@@ -23,7 +27,8 @@ internal static class ComparisonDocument
     {
         Contrast[] contrasts = Contrast.Of(model);
         string conditions = Conditions.Of(model);
-        (string Word, Look? Look)? spoiled = ComparisonText.Spoiled(model.Pairs, model.AllRuns.Select(run => run.Analysis));
+        (string Word, Look? Look)? spoiled =
+            ComparisonText.Spoiled(model.Pairs, model.AllRuns.Select(run => run.Analysis));
         (string word, Look? look) = spoiled ?? Banner(model);
         Block[] opening =
         [
@@ -114,7 +119,9 @@ internal static class ComparisonDocument
         ];
     }
 
-    /// <summary>Returns true if a row of a single pair is inconclusive with a wide interval, and so would mislead.</summary>
+    /// <summary>
+    /// Returns true if a row of a single pair is inconclusive with a wide interval, and so would mislead.
+    /// </summary>
     private static bool IsVague(ComparisonModel model, SweepMetric row) =>
         row.Metric is { IsOfStages: false } and not { IsStall: true, KillsLeader: not false }
         && model.OnlyPair?.Find(row.Key) is { Verdict: MetricVerdict.Inconclusive, Ratio: not null } outcome

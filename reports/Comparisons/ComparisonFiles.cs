@@ -1,11 +1,12 @@
 using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports.Comparisons;
 
-/// <summary>Writes a comparison's page, texts, figures and tables, with a subdirectory for each of several pairs.</summary>
+/// <summary>
+/// Writes a comparison's page, texts, figures and tables, with a subdirectory for each of several pairs.
+/// </summary>
 internal static class ComparisonFiles
 {
     private const int MaxNameChars = 60;
@@ -44,7 +45,9 @@ internal static class ComparisonFiles
         }
     }
 
-    /// <summary>Returns the points whose pairs get a report of their own, with the names of their directories.</summary>
+    /// <summary>
+    /// Returns the points whose pairs get a report of their own, with the names of their directories.
+    /// </summary>
     public static IEnumerable<(ComparedPoint Point, string Name)> Subdirectories(ComparisonModel model)
     {
         ComparisonPlan plan = model.Plan;

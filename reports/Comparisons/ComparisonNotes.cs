@@ -107,8 +107,12 @@ internal static class ComparisonNotes
         ];
         bool?[] victims = [.. model.AllRuns.Select(run => LeaderKills.AreIn(run.Run))];
         bool hasRoles = victims.Any(victim => victim is not null);
-        string[] healthy = [.. KeyRows.OfTable(model).Where(row => row.Metric.Round is { IsMain: false, HasKills: false })
-            .Select(row => row.Label)];
+        string[] healthy =
+        [
+            .. from row in KeyRows.OfTable(model)
+               where row.Metric.Round is { IsMain: false, HasKills: false }
+               select row.Label,
+        ];
         string others = pair.HasKillRounds ? "Only stalls, catching up and degraded rows come from runs with faults."
             : $"The other rows include the faults{(healthy.Length == 0 ? "" : ", except " + Units.List(healthy))}.";
         return $"A stall is the longest wait for a success at the faults, averaged over their waves. {others}"
@@ -146,7 +150,8 @@ internal static class ComparisonNotes
     }
 
     /// <summary>Returns each sentence of the rules once, with the workloads whose rounds it describes.</summary>
-    private static IEnumerable<string> ByCell(ComparisonModel model, Func<ComparisonRules, IEnumerable<string>> texts) =>
+    private static IEnumerable<string> ByCell(
+        ComparisonModel model, Func<ComparisonRules, IEnumerable<string>> texts) =>
         model.Plan is not { VariesOnlyWorkload: true, RulesOfCells.Count: > 0 }
             ? model.Plan.RulesOfCells.Concat(model.Pairs.Select(pair => pair.Rules)).SelectMany(texts)
             : from cell in model.Plan.RulesOfCells.Index()

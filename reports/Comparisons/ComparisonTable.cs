@@ -1,7 +1,6 @@
 using Testbed.Judging;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 using Row = (Testbed.Evaluation.SweepMetric Metric, int Cell);
 
 namespace Testbed.Reports.Comparisons;
@@ -30,7 +29,8 @@ internal static class ComparisonTable
     public static Table OfRuns(ComparisonModel model)
     {
         bool isDull = model.Plan.IsOnePair || model.AllRuns.All(run => run.Counts && !IsLimited(run));
-        return WithAxes(Table.Of(isDull ? [] : model.Cells), model.Plan, cell => cell).Each(model.Sides, (table, side) =>
+        Table<int> cells = WithAxes(Table.Of(isDull ? [] : model.Cells), model.Plan, cell => cell);
+        return cells.Each(model.Sides, (table, side) =>
             table.Text(model.Plan.Sides.Count > 1 ? "runs of " + model.Plan.Sides[side] : "runs", cell =>
                 ComparisonText.Verdicts(model[cell, side].Runs.Select(run => run.Analysis))
                 + (model[cell, side].Runs.Any(IsLimited) ? ", limited by the client's pool" : "")));
@@ -40,7 +40,8 @@ internal static class ComparisonTable
 
     private static Table<T> WithAxes<T>(Table<T> table, ComparisonPlan plan, Func<T, int> cellOf) =>
         table.Each(plan.Axes.Index().Reverse(), (_, axis) => table.Text(axis.Item.Option, row =>
-            plan.VariesOnlyWorkload ? ComparisonText.CellName(plan, cellOf(row)) : plan.ValueOf(cellOf(row), axis.Index)!));
+            plan.VariesOnlyWorkload ? ComparisonText.CellName(plan, cellOf(row))
+                : plan.ValueOf(cellOf(row), axis.Index)!));
 
     private static Table<Row> AddSide(Table<Row> table, ComparisonModel model, int side, PairedRuns? statistics)
     {

@@ -56,7 +56,8 @@ internal static class ComparisonTimeline
             Mark[][] curves =
             [
                 .. parts.Select(own => Curve(
-                    own, run => WindowSeries.Of(run.Run, run.Clock, _ => true), each => scale.Values(each), x, Median, width: 2)),
+                    own, run => WindowSeries.Of(run.Run, run.Clock, _ => true), each => scale.Values(each), x,
+                    Median, width: 2)),
             ];
             Axis y = scale.AxisFor(curves.SelectMany(marks => marks.OfType<BandMark>()).SelectMany(band => band.Highs));
             return Row(curves, y with { Label = "goodput, " + y.Label });

@@ -42,7 +42,8 @@ internal static class Conditions
                let cell = string.Join(" and ", plan.Axes.Select((axis, i) => $"{axis.Option} {plan.ValueOf(run.Cell, i)}"))
                select new Entry(plan.SideOf(run), cell, run.Analysis),
         ];
-        IEnumerable<KillWave> separate = runs.Where(run => run.Run.Round.HasKills).SelectMany(run => KillWave.Of(run.Run));
+        IEnumerable<KillWave> separate =
+            runs.Where(run => run.Run.Round.HasKills).SelectMany(run => KillWave.Of(run.Run));
         return Incidents(main)
             .Concat(separate.Take(1).Select(wave => $"kills of {Units.Count(wave.Kills.Count, "node")} in separate rounds"))
             .Concat(Disturbance(runs.Where(run => run.Counts).Select(run => run.Analysis)));
@@ -52,7 +53,8 @@ internal static class Conditions
     {
         Manifest[] all = [.. runs.Select(run => run.Run.Manifest)];
         string[] codes =
-            [.. all.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding).Select(m => RunWords.Store(m)).Distinct()];
+            [.. all.Where(m => m.SystemFacts.Redundancy == Redundancy.ErasureCoding)
+                .Select(m => RunWords.Store(m)).Distinct()];
         return all.Select(Parts).Aggregate((common, next) => common.Intersect(next))
             .Concat(codes.Length == 1 ? codes : []).Where(part => part.Length > 0);
 

@@ -26,7 +26,9 @@ internal sealed record Contrast(IReadOnlyList<PairedRuns> Pairs, IReadOnlyList<R
 
     public string Candidate => Pairs[0].CandidateLabel;
 
-    /// <summary>Returns each candidate that has usable runs. Another store comes before a variant of the baseline.</summary>
+    /// <summary>
+    /// Returns each candidate that has usable runs. Another store comes before a variant of the baseline.
+    /// </summary>
     public static Contrast[] Of(ComparisonModel model)
     {
         SweepMetric[] rows = [.. KeyRows.Headline(model)];

@@ -1,10 +1,6 @@
-using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Reports.Comparisons;
-
-/// <summary>The finished runs that one argument of <c>compare</c> names.</summary>
-public sealed record RunGroup(string Name, IReadOnlyList<string> Directories);
 
 /// <summary>
 /// Assigns finished runs to curves. Runs share a curve if they differ only in their load, and a curve is labelled with

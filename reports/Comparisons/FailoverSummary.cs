@@ -100,7 +100,8 @@ internal sealed class FailoverSummary
     private static string LostWrites(Side side)
     {
         // The least certain run determines what can be said about all of them.
-        RunAnalysis weakest = side.OfAnyRole.MinBy(run => (run.LostWrites.HasValue, run.Run.Summary.Check.IsLossExact))!;
+        RunAnalysis weakest =
+            side.OfAnyRole.MinBy(run => (run.LostWrites.HasValue, run.Run.Summary.Check.IsLossExact))!;
         return side.Lost > 0 ? "at least " + Units.Count(side.Lost) : LossText.Count(weakest);
     }
 

@@ -1,6 +1,5 @@
 using System.Globalization;
 using Testbed.Judging;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports.Comparisons;

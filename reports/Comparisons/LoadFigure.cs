@@ -1,7 +1,5 @@
-using System.Globalization;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports.Comparisons;

@@ -1,6 +1,5 @@
 using Testbed.Judging;
 using Testbed.Reports.Charts;
-using Testbed.Reports.Documents;
 
 namespace Testbed.Reports.Comparisons;
 

@@ -1,5 +1,4 @@
 using System.Text.RegularExpressions;
-using Testbed.Reports.Text;
 
 namespace Testbed.Reports.Documents;
 

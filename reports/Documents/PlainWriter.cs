@@ -1,5 +1,4 @@
 using System.Text;
-using Testbed.Reports.Text;
 
 namespace Testbed.Reports.Documents;
 

@@ -77,7 +77,9 @@ internal sealed record GateEvidence(
         ];
 
     private static LegendEntry[] Sides(PairedRuns model) =>
-        [new(model.BaselineLabel, ComparisonText.BaselineTone), new(model.CandidateLabel, ComparisonText.CandidateTone)];
+    [
+        new(model.BaselineLabel, ComparisonText.BaselineTone), new(model.CandidateLabel, ComparisonText.CandidateTone),
+    ];
 
     private static void Remove(List<string> words, string option, int values)
     {

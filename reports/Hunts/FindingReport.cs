@@ -3,7 +3,6 @@ using Testbed.Checker;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
 using Testbed.Reports.Runs;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports.Hunts;

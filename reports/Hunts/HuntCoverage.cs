@@ -1,5 +1,4 @@
 using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 
 namespace Testbed.Reports.Hunts;
 

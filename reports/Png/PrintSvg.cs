@@ -1,7 +1,6 @@
 using System.Globalization;
 using System.Xml.Linq;
 using Testbed.Reports.Charts;
-using Testbed.Reports.Text;
 
 namespace Testbed.Reports.Png;
 

@@ -2,7 +2,6 @@ using System.Globalization;
 using System.Net;
 using System.Text;
 using Testbed.Checker;
-using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Reports.Rendering;

@@ -1,4 +1,3 @@
-using Testbed.Faults;
 using Testbed.Reports.Text;
 using Testbed.Results;
 
@@ -32,11 +31,13 @@ internal static class FaultMessages
             yield break;
         }
 
-        string? longest = analysis.Downs.Count > 0 || analysis.FaultOutages.Count > 0 ? null : StallText.Clause(analysis);
+        bool hasOutage = analysis.Downs.Count > 0 || analysis.FaultOutages.Count > 0;
+        string? longest = hasOutage ? null : StallText.Clause(analysis);
         if (SuccessRule.Failures(analysis.Total) is { } failures)
         {
             string wait = longest is null ? "" : $", and the longest wait for a success {longest}";
-            yield return new RunMessage(analysis.Downs.Count > 0 ? MessageRank.Outage : MessageRank.Stall, failures + wait);
+            MessageRank rank = analysis.Downs.Count > 0 ? MessageRank.Outage : MessageRank.Stall;
+            yield return new RunMessage(rank, failures + wait);
         }
         else if (analysis.Downs.Count == 0)
         {

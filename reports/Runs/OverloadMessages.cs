@@ -36,9 +36,10 @@ internal static class OverloadMessages
             RunMessage spike = Spike(worst, steps, all.Count(each => each.FaultId is null));
             yield return spike with { Title = TitleOf(worst, "spike") };
         }
-        else if (worst is not null && Fault(worst, analysis, all.Count(each => each.FaultId is not null)) is { } messages)
+        else if (worst is not null
+            && Fault(worst, analysis, all.Count(each => each.FaultId is not null)) is { } message)
         {
-            yield return messages with { Title = TitleOf(worst, "fault") };
+            yield return message with { Title = TitleOf(worst, "fault") };
         }
     }
 

@@ -48,7 +48,8 @@ internal sealed record RunHeadline(string Answer, IReadOnlyList<string> Facts, I
     {
         List<RunMessage> messages = [.. Sources.SelectMany(source => source(analysis)).OrderBy(each => each.Rank)];
         int room = MaxWords - WordsIn(analysis.Status.Word);
-        if (messages is [{ IsContext: true } context, { Rank: > MessageRank.Faults and < MessageRank.Aftermath } effect, ..]
+        if (messages
+            is [{ IsContext: true } context, { Rank: > MessageRank.Faults and < MessageRank.Aftermath } effect, ..]
             && WordsIn(context.Text) + WordsIn(effect.Text) > room)
         {
             messages.Reverse(0, 2);

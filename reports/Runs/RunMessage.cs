@@ -30,7 +30,9 @@ internal enum MessageRank
 /// <summary>One fact about a run, as a sentence without its full stop.</summary>
 internal sealed record RunMessage(MessageRank Rank, string Text)
 {
-    /// <summary>A few words that open the result if this is the worst messages, but too long for the first line.</summary>
+    /// <summary>
+    /// A few words that open the result if this is the first message, but too long for the first line.
+    /// </summary>
     public string? Title { get; init; }
 
     /// <summary>True if this only says what was done to the store. It never displaces its effect.</summary>

@@ -5,7 +5,7 @@ namespace Testbed.Reports.Runs;
 /// <summary>The sentences about nodes that went down without a fault of the run.</summary>
 internal static class StopMessages
 {
-    /// <summary>An outage is the worse messages, so the stops then appear only below the headline.</summary>
+    /// <summary>An outage matters more, so the stops then appear only below the headline.</summary>
     public static IEnumerable<RunMessage> Of(RunAnalysis analysis)
     {
         int nodes = analysis.Stops.DistinctBy(stop => stop.Node).Count();

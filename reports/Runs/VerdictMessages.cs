@@ -1,4 +1,3 @@
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Reports.Runs;

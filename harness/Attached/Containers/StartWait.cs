@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 using Testbed.Clients;
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Attached.Containers;
 

@@ -1,4 +1,5 @@
 using System.Collections.Concurrent;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Containers;
@@ -9,7 +10,6 @@ using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Syntax;
 using Testbed.Injectors;
-using Testbed.Reports.Text;
 using static System.FormattableString;
 
 namespace Testbed.Harness.Attached.Faults;

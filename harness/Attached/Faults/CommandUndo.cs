@@ -1,11 +1,11 @@
 using System.Text.Json;
 using System.Text.Json.Serialization;
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Injectors;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Attached.Faults;
 

@@ -3,7 +3,6 @@ using Testbed.Evaluation;
 using Testbed.Harness.Load;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
-using Testbed.Reports.Text;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Attached.Survey;

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Machine.Usage;
@@ -6,8 +7,6 @@ using Testbed.Harness.Runs.Persistent;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Injectors;
-using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Commands;
 

@@ -1,8 +1,8 @@
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Doctor;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Commands;
 

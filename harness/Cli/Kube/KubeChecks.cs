@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes;
 using Testbed.Harness.Machine.Usage;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Kube;
 

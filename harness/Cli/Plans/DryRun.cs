@@ -1,4 +1,3 @@
-using System.Text.Json;
 using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
@@ -9,10 +8,8 @@ using Testbed.Harness.Series.Comparing;
 using Testbed.Harness.Series.Gate;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Series.Searching;
-using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Reports.Hunts;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Cli.Plans;
 

@@ -1,7 +1,6 @@
 using System.Globalization;
 using Spectre.Console;
 using Spectre.Console.Rendering;
-using Testbed.Evaluation;
 using Testbed.Harness.Runs;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Png;

@@ -1,8 +1,8 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Png;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Cli.Views;

@@ -1,9 +1,9 @@
 using System.Diagnostics;
 using Testbed.Clients.Exec;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Stores;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Clusters.Processes;
 

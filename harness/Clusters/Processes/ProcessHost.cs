@@ -10,7 +10,6 @@ using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Processes;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Clusters.Processes;

@@ -1,10 +1,10 @@
 using System.Globalization;
 using System.Net;
 using Docker.DotNet.Models;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Options;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

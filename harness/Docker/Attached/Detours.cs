@@ -1,6 +1,6 @@
 using System.Globalization;
 using System.Net;
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 
 namespace Testbed.Harness.Docker.Attached;
 

@@ -1,9 +1,9 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Stores;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

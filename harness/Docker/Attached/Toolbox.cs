@@ -1,10 +1,10 @@
 using System.Collections.Concurrent;
 using Docker.DotNet;
 using Docker.DotNet.Models;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Docker.Images;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Docker.Attached;
 

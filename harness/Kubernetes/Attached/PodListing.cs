@@ -3,10 +3,10 @@ using System.Net;
 using System.Text.RegularExpressions;
 using k8s.Models;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Machine.Processes;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 

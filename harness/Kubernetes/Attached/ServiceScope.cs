@@ -1,7 +1,7 @@
 using k8s.Models;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters.Containers;
 using Testbed.Harness.Kubernetes.Pods;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 

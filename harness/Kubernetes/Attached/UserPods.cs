@@ -1,13 +1,13 @@
 using System.Net;
 using k8s;
 using k8s.Models;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Kubernetes.Pods;
 using Testbed.Harness.Kubernetes.Relays;
 using Testbed.Harness.Options;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Kubernetes.Attached;
 

@@ -3,9 +3,9 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.Json;
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Load.App;

@@ -1,6 +1,5 @@
 using Testbed.Evaluation;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Load.App;

@@ -6,7 +6,7 @@ namespace Testbed.Harness.Load.App;
 /// <summary>A part of a <c>.http</c> file, with the place that errors name. They never quote values.</summary>
 internal sealed record HttpLine(string Place, string Text)
 {
-    public UsageException Wrong(string why) => new(Reports.Text.TableLayout.Printable($"{Place}: {why}"));
+    public UsageException Wrong(string why) => new(Evaluation.TableLayout.Printable($"{Place}: {why}"));
 }
 
 /// <summary>Reads the syntax that the <c>.http</c> files of Visual Studio and JetBrains have in common.</summary>

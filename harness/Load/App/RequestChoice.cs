@@ -1,7 +1,7 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Load.App;
 

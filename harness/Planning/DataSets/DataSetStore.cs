@@ -1,11 +1,11 @@
 using System.Text;
 using Testbed.Client;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Stores;
 using Testbed.Operations;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Planning.DataSets;
 

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Attached.Survey;
 using Testbed.Harness.Clusters.Links;
@@ -6,8 +7,6 @@ using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Injectors;
-using Testbed.Reports.Hunts;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;

@@ -1,4 +1,5 @@
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Attached.Containers;
 using Testbed.Harness.Attached.Faults;
 using Testbed.Harness.Attached.Survey;
@@ -8,7 +9,6 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;

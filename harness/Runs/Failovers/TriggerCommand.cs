@@ -1,4 +1,5 @@
 using Testbed.Clients.Connections;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine;
@@ -6,7 +7,6 @@ using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.Redaction;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Failovers;

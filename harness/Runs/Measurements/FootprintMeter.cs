@@ -3,7 +3,6 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Load;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

@@ -3,7 +3,6 @@ using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters.Links;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Reports.Charts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Measurements;

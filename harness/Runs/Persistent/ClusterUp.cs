@@ -1,4 +1,5 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
@@ -8,7 +9,6 @@ using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Operations;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Runs.Persistent;

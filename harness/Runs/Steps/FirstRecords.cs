@@ -5,7 +5,6 @@ using Testbed.Harness.Load;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Options.Parts;
 using Testbed.Operations;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

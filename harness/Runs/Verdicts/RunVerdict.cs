@@ -6,7 +6,6 @@ using Testbed.Harness.Runs.Chaos;
 using Testbed.Harness.Runs.EarlyStops;
 using Testbed.Harness.Runs.Measurements;
 using Testbed.Operations;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using static System.FormattableString;
 

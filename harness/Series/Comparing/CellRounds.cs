@@ -10,7 +10,9 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Runs the rounds of one comparison: the only one, or that of one workload in a list.</summary>
 internal sealed class CellRounds
 {
-    /// <summary>If the kills do not come first, a pair for every row takes as long as this many rounds of them.</summary>
+    /// <summary>
+    /// If the kills do not come first, a pair for every row takes as long as this many rounds of them.
+    /// </summary>
     private const int KillRoundsPerPair = 3;
 
     private readonly CompareOptions _options;

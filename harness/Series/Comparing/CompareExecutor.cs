@@ -115,7 +115,8 @@ internal static class CompareExecutor
     /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
     /// </summary>
     private static int Report(
-        CompareOptions options, ComparisonPlan plan, List<ComparedRun> runs, ComparisonRules rules, RunSeries series, int worst)
+        CompareOptions options, ComparisonPlan plan, List<ComparedRun> runs, ComparisonRules rules, RunSeries series,
+        int worst)
     {
         var view = series.View;
         view.Phase("report");

@@ -4,7 +4,6 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
-using Testbed.Reports.Documents;
 
 namespace Testbed.Harness.Series.Comparing;
 

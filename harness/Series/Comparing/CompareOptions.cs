@@ -7,7 +7,6 @@ using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
 using Testbed.Operations;
-using Testbed.Reports.Comparisons;
 using static Testbed.Harness.UsageException;
 
 namespace Testbed.Harness.Series.Comparing;
@@ -84,10 +83,7 @@ internal sealed record CompareOptions
         new Flag[] { CompareFlags.Systems, CompareFlags.Sides, CompareFlags.Programs, CompareFlags.Vary }.Any(spec.Has)
         || spec.Has(CompareFlags.ImageTags) || (spec.IsMeant(Flags.Workload) && WorkloadList.IsIn(spec, directory));
 
-    /// <summary>
-    /// Creates the options for comparing finished runs. --label, --fail-fast and --no-report have no effect here, but
-    /// the first release accepted them and scripts may still pass them.
-    /// </summary>
+    /// <summary>Creates the options for comparing finished runs.</summary>
     public static CompareOptions Of(
         IReadOnlyList<string> baseline, IReadOnlyList<string> candidate, RunSpec spec, RunContext context)
     {

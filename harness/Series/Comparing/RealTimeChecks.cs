@@ -6,7 +6,9 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Uses rounds in real time to find out whether the time-sliced results of a comparison hold.</summary>
 internal sealed class RealTimeChecks(ComparisonPlan plan, RoundSeries rounds)
 {
-    /// <summary>For each kind of round in real time, the sides that its last round found worse than in slices.</summary>
+    /// <summary>
+    /// For each kind of round in real time, the sides that its last round found worse than in slices.
+    /// </summary>
     private readonly Dictionary<RoundKind, IReadOnlyDictionary<string, string>> _suspected = [];
 
     private readonly List<string> _confirmed = [];
@@ -39,7 +41,9 @@ internal sealed class RealTimeChecks(ComparisonPlan plan, RoundSeries rounds)
         }
     }
 
-    /// <summary>Discards the sliced runs if two consecutive rounds in real time show that slicing biases them.</summary>
+    /// <summary>
+    /// Discards the sliced runs if two consecutive rounds in real time show that slicing biases them.
+    /// </summary>
     private void Judge(RoundKind check, RoundKind sliced, List<ComparedRun> runs)
     {
         var found = SliceCheck.Disagreements(plan.Sides, Last(sliced), Last(check));

@@ -5,7 +5,6 @@ using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports.Charts;
 
 namespace Testbed.Harness.Series.Comparing;
 

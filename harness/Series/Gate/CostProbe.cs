@@ -3,7 +3,6 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Machine.Usage;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Series.Gate;
 

@@ -1,11 +1,11 @@
 using System.Text;
 using System.Text.Json;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
 using Testbed.Harness.Stores.External;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Series.Gate;
 

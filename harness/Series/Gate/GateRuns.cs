@@ -2,7 +2,6 @@ using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Runs;
 using Testbed.Judging;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Gate;

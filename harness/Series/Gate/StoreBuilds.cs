@@ -2,7 +2,6 @@ using System.Text.RegularExpressions;
 using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.External;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Series.Gate;
 

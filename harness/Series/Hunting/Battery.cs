@@ -1,6 +1,6 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Operations;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 using Testbed.Workloads;
 

@@ -1,7 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Shrinking;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

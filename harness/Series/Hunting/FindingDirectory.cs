@@ -10,7 +10,6 @@ using Testbed.Harness.Runs.Measurements;
 using Testbed.Harness.Stores.External;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Hunts;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Workloads;
 

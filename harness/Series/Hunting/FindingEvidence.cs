@@ -2,7 +2,6 @@ using Testbed.Checker;
 using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Operations;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Machine.Usage;

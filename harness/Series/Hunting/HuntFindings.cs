@@ -1,9 +1,9 @@
 using System.Collections.Concurrent;
+using Testbed.Evaluation;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Reports.Charts;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 using static System.FormattableString;
 

@@ -1,7 +1,6 @@
 using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Operations;
-using Testbed.Reports.Hunts;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Hunting;

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Runs;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Hunting;

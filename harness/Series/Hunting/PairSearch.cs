@@ -1,6 +1,5 @@
 using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 using static Testbed.Faults.FaultKinds;
 

@@ -1,12 +1,11 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
-using Testbed.Reports.Rates;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Harness.Series.Searching;

@@ -1,10 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Reports;
-using Testbed.Reports.Text;
 using Testbed.Simulator;
 using static System.FormattableString;
 

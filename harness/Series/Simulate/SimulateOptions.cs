@@ -1,11 +1,10 @@
 using System.Globalization;
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Stores;
-using Testbed.Reports.Documents;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Simulator;
 using static Testbed.Harness.UsageException;

@@ -1,9 +1,9 @@
 using System.Globalization;
 using System.Text.RegularExpressions;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Timing;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.External;
 

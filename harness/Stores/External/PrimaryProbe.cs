@@ -1,7 +1,7 @@
 using Testbed.Clients;
 using Testbed.Clients.Connections;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine.Timing;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.External;
 

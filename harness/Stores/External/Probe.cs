@@ -6,9 +6,9 @@ using System.Security.Authentication;
 using System.Text;
 using System.Text.RegularExpressions;
 using Testbed.Clients;
+using Testbed.Evaluation;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.External;
 

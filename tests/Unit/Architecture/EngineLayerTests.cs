@@ -1,4 +1,5 @@
 using ArchUnitNET.Domain;
+using ArchUnitNET.Domain.Dependencies;
 using ArchUnitNET.Loader;
 using Testbed.Harness;
 
@@ -39,6 +40,31 @@ public sealed class EngineLayerTests
 
         Assert.Equal(Parts.Length, types.Select(LayerOf).Distinct().Count());
         Assert.All(upward.Distinct(), Assert.Fail);
+    }
+
+    /// <summary>Data flows one way: plan, runs, samples, verdicts, report.</summary>
+    [Fact]
+    public void The_engine_uses_the_reports_only_to_print_what_it_has_decided()
+    {
+        string[] writers = ["RunSummary", "FindingDirectory"];
+        string[] passedOn = ["ChartPainter", "SummaryForm"];
+        var engine = new ArchLoader().LoadAssembly(typeof(Runner).Assembly).Build();
+        var uses = (from type in engine.Types
+                    from use in type.Dependencies
+                    where use.Target.FullName.StartsWith("Testbed.Reports.", StringComparison.Ordinal)
+                    select use).ToList();
+
+        var wrong = uses.Where(use => !IsWriter(use.Origin.FullName.Split('.', '+'))
+            && !passedOn.Contains(use.Target.Name) && !OnlyWords(use));
+
+        Assert.Contains(uses, use => use.Target.Name == "ComparisonReport");
+        Assert.Empty(wrong.Select(use => $"{use.Origin.FullName} uses {use.Target.FullName}").Distinct());
+
+        bool IsWriter(string[] names) =>
+            names.Any(name => name.EndsWith("Executor", StringComparison.Ordinal) || writers.Contains(name));
+
+        static bool OnlyWords(ITypeDependency use) => use.Target.Namespace.FullName == "Testbed.Reports.Text"
+            && use is not MethodCallDependency { TargetMember: MethodMember { ReturnType.Name: "Boolean" } };
     }
 
     /// <summary>This reads the source, since the compiled code no longer says where a constant came from.</summary>

@@ -18,7 +18,8 @@ public sealed class SeriesJudgeTests
         .. SimulatedGate.Template.Checks.Select(check => (check.Name, check.Round, check.Rule?.Direction)),
     ];
 
-    public static TheoryData<string> KindsOfGate => [.. RoundKinds.OfGate.Where(kind => !kind.IsTrial).Select(kind => kind.Name)];
+    public static TheoryData<string> KindsOfGate =>
+        [.. RoundKinds.OfGate.Where(kind => !kind.IsTrial).Select(kind => kind.Name)];
 
     [Fact]
     public void Every_deciding_metric_and_check_can_fail_a_gate_of_four_minutes()
@@ -224,7 +225,9 @@ public sealed class SeriesJudgeTests
 
     [Fact]
     public void Past_the_budget_the_judge_asks_only_for_rounds_that_it_requires() =>
-        Gen.Select(Gen.Int[0, RoundKinds.OfGate.Count - 1].Select(i => RoundKinds.OfGate[i].Name), Gen.Int[0, 5], Gen.Int[0, 2], Gen.Bool).Sample(
+        Gen.Select(
+            Gen.Int[0, RoundKinds.OfGate.Count - 1].Select(i => RoundKinds.OfGate[i].Name),
+            Gen.Int[0, 5], Gen.Int[0, 2], Gen.Bool).Sample(
             (kind, done, required, looksWorse) =>
             {
                 RoundShare share = ShareOf(kind) with { Done = done, Required = required };
@@ -247,11 +250,13 @@ public sealed class SeriesJudgeTests
         do
         {
             rounds++;
-            FlooredPair[] pairs = [.. Enumerable.Range(0, rounds).Select(pair => new FlooredPair(0, pair == 0 ? 1 : 0, 0))];
+            FlooredPair[] pairs =
+                [.. Enumerable.Range(0, rounds).Select(pair => new FlooredPair(0, pair == 0 ? 1 : 0, 0))];
             RoundShare share = ShareOf(kind) with { Done = Math.Max(rounds, SeriesJudge.MinGateRounds), Seconds = 30 };
             RoundShare[] shares = share.IsMain ? [share] : [ShareOf("main") with { Done = 4, Seconds = 20 }, share];
             PairedCheck check = new("wrong-answers", kind, Rule: null, pairs);
-            decision = SeriesJudge.DecideGate(new(Rules, shares, [samples with { Checks = [check] }], SecondsLeft: 3_600));
+            decision =
+                SeriesJudge.DecideGate(new(Rules, shares, [samples with { Checks = [check] }], SecondsLeft: 3_600));
         }
         while (decision.Next == kind && rounds < 10);
 
@@ -289,7 +294,8 @@ public sealed class SeriesJudgeTests
     {
         RoundShare main = new("main", Weight: 1) { Done = 4 };
         PairedMetric[] metrics = [MetricOf([100, 101, 99, 100]), MetricOf(candidate) with { IsTail = isTail }];
-        return SeriesJudge.DecideGate(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0)).Verdict == GateVerdict.Passed;
+        return SeriesJudge.DecideGate(new(Rules, [main], [new(metrics, [])], SecondsLeft: 0)).Verdict
+            == GateVerdict.Passed;
     }
 
     private static PairedMetric MetricOf(double[] candidate) =>

@@ -43,7 +43,8 @@ public sealed class FailedOperationTests
         Assert.Equal(rule, Assert.Single(model.Fails).State);
         PairedSamples samples = new([.. model.Samples.Metrics.Where(metric => metric.IsPrimary)], []);
         RoundShare main = new("main", Weight: 1) { Done = model.Pairs };
-        Assert.Equal(gate, SeriesJudge.DecideGate(new(model.Rules with { MinUnansweredPairs = 4 }, [main], [samples], 0)).Verdict);
+        ComparisonRules rules = model.Rules with { MinUnansweredPairs = 4 };
+        Assert.Equal(gate, SeriesJudge.DecideGate(new(rules, [main], [samples], 0)).Verdict);
         Assert.DoesNotContain(model.Outcomes, o => o.CandidateMedian is double.NaN);
     }
 

@@ -4,7 +4,6 @@ using Testbed.Evaluation;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Reports;
-using Testbed.Reports.Rates;
 using Testbed.Reports.Runs;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;

@@ -74,7 +74,8 @@ public sealed class RoleMessageTests
     {
         var state = new FinalState(Leadership.Normal, ["n1"], [], []) { Detached = ["n0"] };
 
-        var messages = Assert.Single(RoleMessages.Of(new RunAnalysis(Run(summary => summary with { FinalState = state }))));
+        var messages =
+            Assert.Single(RoleMessages.Of(new RunAnalysis(Run(summary => summary with { FinalState = state }))));
 
         Assert.Equal("The old primary db0 is read-only, and does not follow the new one", messages.Text);
     }

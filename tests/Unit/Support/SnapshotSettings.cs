@@ -1,6 +1,6 @@
 using System.Runtime.CompilerServices;
 using DiffEngine;
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 
 namespace Testbed.Tests.Unit.Support;
 

@@ -1,10 +1,10 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Cli.Commands;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
-using Testbed.Reports.Text;
 
 namespace Testbed.Tests.Unit.Cli;
 

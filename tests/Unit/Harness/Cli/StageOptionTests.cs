@@ -4,7 +4,6 @@ using Testbed.Harness.Load.Generators;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
-using Testbed.Judging;
 using Testbed.Workloads;
 
 namespace Testbed.Tests.Unit.Cli;

@@ -1,8 +1,8 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness;
 using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Stores;
-using Testbed.Reports.Hunts;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -1,5 +1,5 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Series.Hunting;
-using Testbed.Reports.Hunts;
 
 namespace Testbed.Tests.Unit.Hunting;
 

@@ -5,7 +5,6 @@ using CsCheck;
 using Testbed.Evaluation;
 using Testbed.Reports.Documents;
 using Testbed.Reports.Runs;
-using Testbed.Reports.Text;
 using Testbed.Results;
 using Testbed.Tests.Unit.Results;
 

@@ -3,7 +3,6 @@ using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Gate;
-using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Series;
@@ -46,7 +45,8 @@ public sealed partial class GateExecutorTests
 
     [Fact]
     public Task Every_gate_ends_within_six_rounds_of_its_budget() =>
-        Gen.Select(Gen.Int[1, 400], Gen.Int[0, RoundKinds.OfGate.Count - 1], Gen.Int[0, 2].Array[1, 5], Gen.Bool).SampleAsync(
+        Gen.Select(
+            Gen.Int[1, 400], Gen.Int[0, RoundKinds.OfGate.Count - 1], Gen.Int[0, 2].Array[1, 5], Gen.Bool).SampleAsync(
             async (budgetSeconds, troubled, script, isOnlyCandidate) =>
             {
                 CauseKind[][] troubles = [[], [CauseKind.AllowedAnomaly], [CauseKind.LoadLate]];
@@ -54,7 +54,8 @@ public sealed partial class GateExecutorTests
 
                 // The script's last entry repeats for ever.
                 await gate.BoundedGateAsync(budgetSeconds, run =>
-                    RoundKinds.OfGate.Take(troubled).Contains(run.Context.Round) || (isOnlyCandidate && !IsCandidate(run)) ? []
+                    RoundKinds.OfGate.Take(troubled).Contains(run.Context.Round)
+                    || (isOnlyCandidate && !IsCandidate(run)) ? []
                         : troubles[script[Math.Min(gate.AttemptOf(run), script.Length - 1)]]);
             },
             iter: 12, threads: 1);

@@ -1,4 +1,3 @@
-using Testbed.Judging;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Series;

@@ -1,7 +1,6 @@
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Gate;
-using Testbed.Judging;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 

@@ -1,8 +1,7 @@
+using Testbed.Evaluation;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Series.Comparing;
-using Testbed.Judging;
 using Testbed.Reports;
-using Testbed.Reports.Comparisons;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 

@@ -264,7 +264,8 @@ public sealed class WorkloadListTests : IDisposable
         _runs.Change = summary => summary with
         {
             Operations = _runs.Made[^1] is { System.Name: "ecc", Context: { Round.Load.IsAtPeak: true, Slices: not null } }
-                ? [.. summary.Operations.Select(each => each with { GoodputPerSecond = _slicedPeak * each.GoodputPerSecond })]
+                ? [.. summary.Operations
+                    .Select(each => each with { GoodputPerSecond = _slicedPeak * each.GoodputPerSecond })]
                 : summary.Operations,
             Faults = [.. summary.Faults.Select(kill => kill with { WriteStallNs = 50_000_000 })],
             Slices = _runs.Made[^1].Context.Slices is null ? null : new SliceMetrics(40, 50_000_000, 0),

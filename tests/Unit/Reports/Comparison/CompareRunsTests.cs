@@ -210,7 +210,8 @@ public sealed class CompareRunsTests : IDisposable
 
         PairedRuns three = Model(before[..3], after[..3]);
         Wording.Hold(PairReport.Answer(three));
-        Assert.Contains(ComparisonNotes.Method(ComparisonModel.Of(three)), note => note.EndsWith(enough, StringComparison.Ordinal));
+        Assert.Contains(ComparisonNotes.Method(ComparisonModel.Of(three)),
+            note => note.EndsWith(enough, StringComparison.Ordinal));
         Assert.Contains(enough, MarkdownWriter.Write(PairReport.Whole(three)), StringComparison.Ordinal);
         Assert.Contains(enough, HtmlWriter.Write(PairReport.Whole(three)), StringComparison.Ordinal);
 

@@ -56,7 +56,8 @@ public sealed partial class ComparisonChartTests
         LineMark raft = TimelinePanel(panel, "latency of writes").Marks.OfType<LineMark>()
             .Single(line => line.Name == "slowest");
 
-        (double seconds, double peak) = raft.Xs.Zip(raft.Ys).Where(point => double.IsFinite(point.Second)).MaxBy(point => point.Second);
+        (double seconds, double peak) =
+            raft.Xs.Zip(raft.Ys).Where(point => double.IsFinite(point.Second)).MaxBy(point => point.Second);
 
         Assert.Equal(0, seconds, 1e-9);
         Assert.Equal(medianMillis, Math.Pow(10, peak) / 1000, 1.0);

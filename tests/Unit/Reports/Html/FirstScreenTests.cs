@@ -1,6 +1,5 @@
 using System.Text.Json.Nodes;
 using Testbed.Evaluation;
-using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
 using Testbed.Reports.Runs;
 using Testbed.Results;

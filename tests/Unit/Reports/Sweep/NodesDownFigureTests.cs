@@ -36,7 +36,8 @@ public sealed class NodesDownFigureTests
         using ScratchDirectory directory = new();
         ComparisonPlan plan = new(["<a>&"], [Kills]);
 
-        ComparisonReport.Write(plan, Runs(plan, 0, repeat: 1), directory.FullPath, new ComparisonRules(), new PngRenderer());
+        ComparisonReport.Write(
+            plan, Runs(plan, 0, repeat: 1), directory.FullPath, new ComparisonRules(), new PngRenderer());
 
         Assert.Contains("<a>&", XElement.Load(directory.In("sweep-figure.svg")).Value, StringComparison.Ordinal);
         Assert.True(File.Exists(directory.In("sweep-figure.png")));

@@ -1,4 +1,4 @@
-using Testbed.Reports.Text;
+using Testbed.Evaluation;
 
 namespace Testbed.Tests.Unit.Reports;
 

@@ -1,9 +1,9 @@
 using Spectre.Console;
+using Testbed.Evaluation;
 using Testbed.Harness.Cli;
 using Testbed.Harness.Cli.Views;
 using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Runs;
-using Testbed.Reports.Text;
 using Testbed.Results;
 
 namespace Testbed.Tests.Unit.Cli;

@@ -1,6 +1,6 @@
 using System.Text;
 
-namespace Testbed.Reports.Text;
+namespace Testbed.Evaluation;
 
 /// <summary>
 /// Lays out plain-text tables. Columns are separated by two spaces, and empty columns are omitted. If the table is

@@ -1,6 +1,6 @@
 using Testbed.Results;
 
-namespace Testbed.Reports.Rates;
+namespace Testbed.Evaluation;
 
 /// <summary>The outcome of a run at one offered rate.</summary>
 public enum RateResult

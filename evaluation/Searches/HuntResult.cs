@@ -1,7 +1,7 @@
 using Testbed.Checker;
 using Testbed.Results;
 
-namespace Testbed.Reports.Hunts;
+namespace Testbed.Evaluation;
 
 public enum HuntOutcome
 {

@@ -1,6 +1,6 @@
 using System.Text.RegularExpressions;
 
-namespace Testbed.Reports.Text;
+namespace Testbed.Evaluation;
 
 /// <summary>Quotes arbitrary text so that a shell reads it as a single argument.</summary>
 public static partial class ShellWord

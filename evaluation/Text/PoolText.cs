@@ -1,7 +1,6 @@
-using Testbed.Reports.Charts;
 using Testbed.Results;
 
-namespace Testbed.Reports.Text;
+namespace Testbed.Evaluation;
 
 /// <summary>
 /// Describes the distance to the store, and the time that operations waited in the client's own pool.

@@ -1,7 +1,7 @@
 using Testbed.Faults;
 using Testbed.Results;
 
-namespace Testbed.Reports.Hunts;
+namespace Testbed.Evaluation;
 
 /// <summary>A summary of one run of a hunt. It is small because a hunt can have thousands of runs.</summary>
 public sealed record HuntRow(string Cluster, string Workload, string Clients)

@@ -1,7 +1,6 @@
 using System.Text.RegularExpressions;
-using Testbed.Reports.Text;
 
-namespace Testbed.Reports.Hunts;
+namespace Testbed.Evaluation;
 
 /// <summary>Selects the log lines to show in a finding. Rare lines are kept, and repeated ones are collapsed.</summary>
 public static partial class LogFolding
