@@ -11,6 +11,10 @@ public static partial class ShellWord
     /// </summary>
     internal static bool IsForCmd { get; set; } = OperatingSystem.IsWindows();
 
+    /// <summary>Returns true if the argument is the given option, with or without an attached value.</summary>
+    public static bool IsOption(string word, string option) =>
+        word == option || (word.StartsWith(option, StringComparison.Ordinal) && word[option.Length] is '=' or ':');
+
     /// <summary>Quotes an argument for this machine's shell, unless it is safe without quotes.</summary>
     public static string Quote(string word) => IsForCmd ? ForCmd(word) : ForPosix(word);
 

@@ -9,8 +9,13 @@ internal static class Conditions
 {
     private const int MaxNamedCells = 2;
 
-    public static string Of(ComparisonModel model) =>
-        (model.OnlyPair is { } pair ? ComparisonText.PairCount(pair) + "; " : "") + Of(model.Plan, [.. model.AllRuns]);
+    public static string Of(ComparisonModel model)
+    {
+        // In rounds, the method counts the runs of each kind.
+        string count = model.OnlyPair is { } pair ? ComparisonText.PairCount(pair) + "; "
+            : model.Plan.RulesOfCells.Count == 0 ? Units.Count(model.AllRuns.Count(), "run") + "; " : "";
+        return count + Of(model.Plan, [.. model.AllRuns]);
+    }
 
     public static string Of(ComparisonPlan plan, IReadOnlyList<ComparedRun> runs)
     {

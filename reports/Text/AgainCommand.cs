@@ -35,20 +35,13 @@ public static class AgainCommand
             }
         }
 
-        if (!arguments.Any(a => IsOption(a, "--seed")))
+        if (!arguments.Any(a => ShellWord.IsOption(a, "--seed")))
         {
             arguments.Add("--seed");
             arguments.Add(manifest.Seed.ToString(CultureInfo.InvariantCulture));
         }
 
         return arguments;
-    }
-
-    /// <summary>Returns true if the argument is the given option, with or without an attached value.</summary>
-    public static bool IsOption(string word, string option)
-    {
-        return word == option
-            || (word.StartsWith(option, StringComparison.Ordinal) && word[option.Length] is '=' or ':');
     }
 
     /// <summary>Returns true if the value is not recorded, and a shell can refer to the variable by its name.</summary>
@@ -63,7 +56,7 @@ public static class AgainCommand
             {
                 words[++i] = value;
             }
-            else if (IsOption(words[i], option))
+            else if (ShellWord.IsOption(words[i], option))
             {
                 words[i] = $"{option}={value}";
             }

@@ -1,7 +1,7 @@
 using System.Text.RegularExpressions;
 using Testbed.Clients.Urls;
+using Testbed.Evaluation;
 using Testbed.Harness.Stores.Syntax;
-using Testbed.Reports.Text;
 
 namespace Testbed.Harness.Stores.Redaction;
 
@@ -68,7 +68,7 @@ internal static partial class Passwords
     public static IEnumerable<(string Argument, string? Option)> WithOptions(IReadOnlyList<string> arguments) =>
         arguments.Select((argument, i) => (argument, Array.Find(
             [CommandOption, RequestOption],
-            option => AgainCommand.IsOption(argument, option) || (i > 0 && arguments[i - 1] == option))));
+            option => ShellWord.IsOption(argument, option) || (i > 0 && arguments[i - 1] == option))));
 
     /// <summary>Replaces the passwords of an argument wherever a message quotes them.</summary>
     public static string HideIn(string message, string argument)
@@ -124,7 +124,7 @@ internal static partial class Passwords
             return argument;
         }
 
-        var start = AgainCommand.IsOption(argument, CommandOption) ? CommandOption.Length + 1 : 0;
+        var start = ShellWord.IsOption(argument, CommandOption) ? CommandOption.Length + 1 : 0;
         return Reference().IsMatch(argument[start..]) ? argument : argument[..start] + HiddenCommand;
     }
 

@@ -7,6 +7,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
 using Testbed.Client;
 using Testbed.Protos.V1;
 using Testbed.Tests.EndToEnd.Harness;
@@ -121,6 +122,7 @@ public sealed class HandshakeTests : IDisposable
     private static async Task<WebApplication> StandInAsync(int node, string? answer, string? refusal)
     {
         var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(
                 listen => listen.Protocols = HttpProtocols.Http2));

@@ -5,6 +5,7 @@ using Microsoft.AspNetCore.Builder;
 using Microsoft.AspNetCore.Hosting;
 using Microsoft.AspNetCore.Http;
 using Microsoft.AspNetCore.Server.Kestrel.Core;
+using Microsoft.Extensions.Logging;
 using Testbed.Clients.Etcd;
 
 namespace Testbed.Tests.Unit.Clients;
@@ -32,6 +33,7 @@ internal sealed class EtcdStandIn : IAsyncDisposable
     {
         _answer = answer;
         var builder = WebApplication.CreateSlimBuilder();
+        builder.Logging.ClearProviders();
         builder.WebHost.UseUrls("http://127.0.0.1:0")
             .ConfigureKestrel(kestrel => kestrel.ConfigureEndpointDefaults(
                 listen => listen.Protocols = HttpProtocols.Http2));

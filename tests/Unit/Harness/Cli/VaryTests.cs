@@ -209,7 +209,8 @@ public sealed class VaryTests : IDisposable
         Assert.Equal([("VOID", false), ("VALID", true), ("VALID", true)],
             rows.Select(r => (r.Verdict, r.Measured > 0)));
         Assert.All(rows, row => Assert.Equal(0.5, row.Ratio!.Value, 0.01));
-        Wording.HoldLine(_view.Text, "12 runs");
+        Assert.StartsWith("NOT ALL RUNS ARE GOOD", _view.Text, StringComparison.Ordinal);
+        Assert.Matches(@"(?m)^12 runs; [\s\S]*^100 +3 VALID +1 VOID, 2 VALID$", _view.Text);
     }
 
     [Fact]
