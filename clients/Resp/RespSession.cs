@@ -10,7 +10,8 @@ internal sealed class RespSession(RespRole firstRole) : IConnection
 
     public RespConnection Connection => firstRole.Connection;
 
-    public long HeardAt => Connection.HeardAt;
+    /// <summary>Includes the connection for writes, whose backlog can keep this one waiting.</summary>
+    public long HeardAt => Math.Max(Connection.HeardAt, Connection.Sibling?.HeardAt ?? long.MinValue);
 
     /// <summary>Logs in. Throws <see cref="RespRefusalException"/> or <see cref="IOException"/> on failure.</summary>
     /// <param name="cancel">Ends the login.</param>

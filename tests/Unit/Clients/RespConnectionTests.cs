@@ -50,6 +50,25 @@ public sealed class RespConnectionTests : IDisposable
     }
 
     [Fact]
+    public async Task A_late_reply_to_a_write_shows_that_the_connection_for_reads_waits_behind_a_backlog()
+    {
+        using var unanswered = new ScriptedPeer();
+        using var reads = Connect(unanswered.Address);
+        reads.Sibling = _connection;
+        var session = new RespSession(new RespRole(reads, IsReplica: false, Slots: null));
+        var late = Send("a", millis: 20);
+        Assert.Equal(Delivery.Late, await EndOf(late));
+        var next = Send("b");
+        Assert.Equal(long.MinValue, session.HeardAt);
+
+        await _server.WriteAsync("+a\r\n+b\r\n");
+        await EndOf(next);
+
+        Assert.NotEqual(long.MinValue, session.HeardAt);
+        Assert.Equal(_connection.HeardAt, session.HeardAt);
+    }
+
+    [Fact]
     public async Task Commands_of_many_threads_get_their_own_replies_however_those_are_cut()
     {
         const int Seed = 5, Count = 400, Digits = 200_000;
