@@ -8,7 +8,7 @@ public enum RoundLength
     /// <summary>A few seconds, or as long as the round's kills take.</summary>
     Short,
 
-    /// <summary>As long as <c>--soak</c> says.</summary>
+    /// <summary>As long as <c>--soak</c> says, but at the peak only some seconds.</summary>
     Soak,
 
     /// <summary>Long enough for many times the writes of a soak round.</summary>

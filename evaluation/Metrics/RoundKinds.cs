@@ -58,7 +58,7 @@ public static class RoundKinds
         },
         Peak,
         Soak,
-        new(Soak.Share with { Kind = "saturation_soak" }, " at saturation in real time")
+        new(new("saturation_soak", Weight: 3) { IsLong = true }, " at saturation in real time")
         {
             Load = Peak.Load with { Length = RoundLength.Soak }, IsSliced = false, Verifies = Peak.Name,
             OptionalTopic = "the rounds at saturation in real time",

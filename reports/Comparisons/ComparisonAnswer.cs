@@ -26,18 +26,21 @@ internal static class ComparisonAnswer
 
         // A single pair has space for the values that its faults or stages were made to measure.
         FailoverSummary? failover = FailoverSummary.Of(pair);
-        RowResult[] others = [.. first.Results.Where(result => result.Outcome != failover?.Stall)];
         string?[] sentences =
-            [failover?.Sentences, .. StageComparison.Sentences(pair), Of(first with { Results = others }), Rules(pair)];
-        return string.Join(' ', sentences.OfType<string>());
+            [failover?.Sentences, .. StageComparison.Sentences(pair), Of(first, failover?.Stall), Rules(pair)];
+        return string.Join(' ', sentences.Where(sentence => sentence is { Length: > 0 }));
     }
 
-    public static string Of(Contrast contrast)
+    /// <param name="stated">An outcome that an earlier sentence states. It counts, but is not repeated.</param>
+    public static string Of(Contrast contrast, MetricOutcome? stated = null)
     {
-        List<string> ofCandidate = Wins(contrast, MetricVerdict.Better);
-        List<string> ofBaseline = Wins(contrast, MetricVerdict.Worse);
+        Contrast others = contrast with { Results = [.. contrast.Results.Where(result => result.Outcome != stated)] };
+        List<string> ofCandidate = Wins(others, MetricVerdict.Better);
+        List<string> ofBaseline = Wins(others, MetricVerdict.Worse);
         int winsOfCandidate = ofCandidate.Count;
         int winsOfBaseline = ofBaseline.Count;
+        bool hasCandidateWon = contrast.Results.Any(result => result.Outcome.Verdict == MetricVerdict.Better);
+        bool hasBaselineWon = contrast.Results.Any(result => result.Outcome.Verdict == MetricVerdict.Worse);
 
         // The store with more wins loses its least important one, so that both keep their main strengths.
         while (Text().Split(' ').Length > MaxWords && Math.Max(ofCandidate.Count, ofBaseline.Count) > 1)
@@ -54,9 +57,8 @@ internal static class ComparisonAnswer
             [
                 Sentence(contrast.Candidate, ofCandidate, winsOfCandidate),
                 Sentence(contrast.Baseline, ofBaseline, winsOfBaseline),
-                Doubt(contrast, winsOfCandidate > 0, winsOfBaseline > 0),
-                winsOfCandidate > 0 && winsOfBaseline > 0 ? null
-                    : LargestOpen(contrast, winsOfCandidate - winsOfBaseline),
+                Doubt(contrast, hasCandidateWon, hasBaselineWon),
+                LargestOpen(others, hasCandidateWon, hasBaselineWon),
                 Unanswered(contrast),
             ];
             return string.Join(' ', sentences.OfType<string>());
@@ -95,13 +97,12 @@ internal static class ComparisonAnswer
     }
 
     /// <summary>Names the largest undecided difference in favour of a side without wins.</summary>
-    /// <param name="lead">Positive if only the candidate has wins, and negative if only the baseline has.</param>
-    private static string? LargestOpen(Contrast contrast, int lead)
+    private static string? LargestOpen(Contrast contrast, bool hasCandidateWon, bool hasBaselineWon)
     {
         RowResult? largest = contrast.Results
             .Where(result => result.Outcome is { Verdict: MetricVerdict.Inconclusive, Ratio: not null })
             .Where(result => FactorOf(result) > 1 + result.Outcome.Margin)
-            .Where(result => lead == 0 || result.Outcome.LooksWorse == lead > 0)
+            .Where(result => result.Outcome.LooksWorse ? !hasBaselineWon : !hasCandidateWon)
             .MaxBy(FactorOf);
         string side = largest?.Outcome.LooksWorse == true ? contrast.Baseline : contrast.Candidate;
         return largest is null ? null

@@ -41,10 +41,11 @@ internal static class ComparisonNotes
         [
             plan.Sides switch
             {
-                [_] => $"ratio = each row / the row for {plan.Axes[0].Option} {plan.Axes[0].Values[0]}.",
-                [var baseline, var other] => $"ratio = {other} / {baseline}, and the verdict is that of {other}.",
-                _ => $"ratio = each side / {plan.Sides[0]}; * marks a side that is better or worse.",
-            },
+                [_] => $"ratio = each row / the row for {plan.Axes[0].Option} {plan.Axes[0].Values[0]}",
+                [var baseline, var other] => $"ratio = {other} / {baseline}",
+                _ => $"ratio = each side / {plan.Sides[0]}",
+            } + (ComparisonTable.IsCrowded(plan) ? "; * marks a ratio that is better or worse."
+                : plan.Sides is [_, var candidate] ? $", and the verdict is that of {candidate}." : "."),
             PeakText.Of(model),
             Kills(model),
             KeyRows.Headline(model).Any(row => row.Key == Metrics.DataMemory)
@@ -113,9 +114,11 @@ internal static class ComparisonNotes
                where row.Metric.Round is { IsMain: false, HasKills: false }
                select row.Label,
         ];
-        string others = pair.HasKillRounds ? "Only stalls, catching up and degraded rows come from runs with faults."
+        string others = pair.HasKillRounds
+            ? "Apart from catching up, rows that name no kill or state come from runs without faults."
             : $"The other rows include the faults{(healthy.Length == 0 ? "" : ", except " + Units.List(healthy))}.";
-        return $"A stall is the longest wait for a success at the faults, averaged over their waves. {others}"
+        string waves = FailoverSummary.Of(pair) is null ? "the faults" : "a wave of kills, averaged over the waves";
+        return $"A stall is the longest wait for a success at {waves}. {others}"
             + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes." : "")
             + (hasRoles && !victims.Contains(true) ? " No kill hit a primary; for that, add --kill-role primary." : "");
     }

@@ -25,6 +25,9 @@ internal static class ComparisonTable
             .Each(model.Sides, (_, side) => AddSide(table, model, side, hasStatistics ? model.OnlyPair : null));
     }
 
+    /// <summary>Returns true if a terminal has no space for all columns, so that a mark replaces the verdict.</summary>
+    public static bool IsCrowded(ComparisonPlan plan) => plan.Sides.Count > 2 || plan.HasSizes;
+
     /// <summary>Counts the verdicts of each point's runs. It is empty if there is nothing to say about any.</summary>
     public static Table OfRuns(ComparisonModel model)
     {
@@ -47,17 +50,17 @@ internal static class ComparisonTable
     {
         ComparisonPlan plan = model.Plan;
 
-        // A terminal has no space for all columns.
         Media predictions = !plan.HasSizes ? Media.None : plan.Sides.Count > 2 ? Media.Page : Media.All;
-        Media intervals = plan.Sides.Count > 2 || plan.HasSizes ? Media.Page | Media.Markdown : Media.All;
-        Media verdicts = plan.Sides.Count > 2 ? Media.Page | Media.Markdown : Media.All;
+        Media ofRatios = model.Pairs.Any(pair => pair.Pairs > 1) ? predictions & ~Media.Text : predictions;
+        Media intervals = plan.Sides.Count > 2 ? Media.Page | Media.Markdown : Media.All;
+        Media verdicts = IsCrowded(plan) ? Media.Page | Media.Markdown : Media.All;
         table.Number(plan.Sides.Count > 1 ? plan.Sides[side] : "mean", OfPoint(ValueText))
             .Number("predicted", OfPoint((point, metric) => PredictionText.Range(point.Predicted(metric))), predictions)
             .Number("off by", OfPoint((point, metric) => Signed(point.Deviation(metric))), predictions & Media.Page)
             .Number("ratio", OfOutcome(outcome => Units.Times(outcome.Ratio)), verdicts)
             .Number("ratio", OfOutcome(outcome => Units.Times(outcome.Ratio) + Star(outcome)), Media.All & ~verdicts)
             .Number("interval", OfOutcome(outcome => ComparisonText.Range(outcome.VerdictInterval)), intervals)
-            .Number("predicted", OfPoint(PredictedRatio), predictions & Media.Page);
+            .Number("predicted", OfPoint(PredictedRatio), ofRatios);
         if (statistics is { Rules.HasBudget: var isInRounds } pair)
         {
             table.Number("noise", OfOutcome(o => o.Metric.IsSliced ? "" : Units.Times(o.Metric.NoiseRatio)))

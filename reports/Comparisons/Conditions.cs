@@ -48,7 +48,7 @@ internal static class Conditions
                select new Entry(plan.SideOf(run), cell, run.Analysis),
         ];
         IEnumerable<KillWave> separate =
-            runs.Where(run => run.Run.Round.HasKills).SelectMany(run => KillWave.Of(run.Run));
+            runs.Where(run => !run.IsMain && run.Run.Round.HasKills).SelectMany(run => KillWave.Of(run.Run));
         return Incidents(main)
             .Concat(separate.Take(1).Select(wave => $"kills of {Units.Count(wave.Kills.Count, "node")} in separate rounds"))
             .Concat(Disturbance(runs.Where(run => run.Counts).Select(run => run.Analysis)));
@@ -123,8 +123,11 @@ internal static class Conditions
         public IEnumerable<string> Kinds =>
             Run.Run.Faults.Where(row => row.AppliedNs is not null).Select(row => row.Kind);
 
-        public int Kills => Kinds.Count(kind => kind == FaultKinds.Kill.Name);
+        /// <summary>A round with kills repeats one wave, so only that counts.</summary>
+        public int Kills => Run.Run.Round.HasKills ? KillWave.Of(Run.Run).FirstOrDefault()?.Kills.Count ?? 0
+            : Kinds.Count(kind => kind == FaultKinds.Kill.Name);
 
-        public int Primaries { get; } = LeaderKills.Of(Run.Run).Count();
+        public int Primaries { get; } =
+            LeaderKills.Of(Run.Run).Take(Run.Run.Round.HasKills ? 1 : int.MaxValue).Count();
     }
 }

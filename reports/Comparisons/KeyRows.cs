@@ -60,6 +60,7 @@ internal static class KeyRows
         { FollowsRate: true } when HasStages(model) => false,
         _ when row.Formula is not null => model.Plan.HasSizes && !row.IsPart,
         { IsOfFaults: true } or { Key: RoundMetrics.CatchUpCrossSite } => true,
+        { Key: Metrics.Sent } when model.Plan.HasSizes => false,
         { Key: Metrics.GeneratorCpu or Metrics.Sent } => model.Find(Metrics.NodeCpu) is { } cpu && Decides(model, cpu),
         { Key: Metrics.BusiestNodeCpu } => model.Plan.IsOnePair && model.Runs.Any(run => run.Run.Manifest.Nodes > 1),
         { Latency: { } latency } when latency.Point == LatencyPoint.P90 => model.Plan.IsOnePair && model.Metrics

@@ -213,6 +213,7 @@ internal sealed record RoundPlan(
         var load = kind.Load;
         var spec = load.Length switch
         {
+            RoundLength.Soak when load.IsAtPeak => healthy.With(Flags.Duration, SoakNanosOf(kind)),
             RoundLength.Soak => Soak!.AddTo(healthy, run.Store, run.Load, run.Data),
             RoundLength.Leak => Soak!.AddLeakTo(healthy, run.Load, run.Data, LeakNanos!.Value),
             _ => healthy.With(Flags.Duration, ShortNanos(run, kind, index)),
@@ -232,9 +233,12 @@ internal sealed record RoundPlan(
         // The first rounds are short, to find a large regression early. Later ones measure for half of their time.
         var wanted = kind.Load.Grows && index >= SeriesJudge.MinGateRounds ? OverheadNanos : 0;
         var (shortest, longest) = kind.Load.IsAtPeak ? (SaturatedNanos, SlicedNanos) : (SlicedNanos, WholeNanos);
-        var whole = Contradicted.Contains(kind) ? Soak!.Nanos : longest;
+        var whole = Contradicted.Contains(kind) ? SoakNanosOf(kind) : longest;
         return IsWhole(kind) ? whole : Math.Clamp(wanted, shortest, longest);
     }
+
+    /// <summary>At the peak, a long --duration would give a history too large to check.</summary>
+    private long SoakNanosOf(RoundKind kind) => kind.Load.IsAtPeak ? Math.Min(Soak!.Nanos, WholeNanos) : Soak!.Nanos;
 
     /// <summary>Adds a round's kills, which also set its length.</summary>
     private RunSpec WithFaults(RunSpec spec, RunRequest run, RoundKind kind, int index)

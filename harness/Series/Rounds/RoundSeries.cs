@@ -121,7 +121,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
     public IReadOnlyList<RoundKind> StopSlicing(RoundKind kind, string why)
     {
         List<RoundKind> kinds = kind.IsMain ? [.. _shares.Keys.Select(KindOf).Where(_plan.IsSliced)] : [kind];
-        _plan = _plan with { WhyWhole = kind.IsMain ? why : null, Contradicted = [.. _plan.Contradicted, .. kinds] };
+        _plan = _plan with { WhyWhole = kind.IsMain ? why : null, Contradicted = [.. _plan.Contradicted, kind] };
         kinds.ForEach(each => _shares[each.Name] = _plan.ShareOf(each));
         _runs.RemoveAll(round => kinds.Contains(round.Kind));
         series.View.Note(WholeRuns(why));

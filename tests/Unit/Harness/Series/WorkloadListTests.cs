@@ -200,8 +200,19 @@ public sealed class WorkloadListTests : IDisposable
         Assert.Contains("time slices at saturation can hide a backlog", _runs.Output, StringComparison.Ordinal);
     }
 
+    [Fact]
+    public async Task A_long_duration_does_not_lengthen_any_round_at_the_peak()
+    {
+        _slicedPeak = 2;
+
+        await CompareAsync("--workload", "a,d", "--duration", "10m", "--budget", "20m");
+
+        var peaks = _runs.Made.Where(run => run.Context.Round.Load.IsAtPeak).Select(run => run.Load.DurationNanos);
+        Assert.Equal([700_000_000, 6_000_000_000], peaks.Distinct().Order());
+    }
+
     [Theory]
-    [InlineData("--budget=10m", "Only stalls, catching up and degraded rows come from runs with faults.")]
+    [InlineData("--budget=10m", "rows that name no kill or state come from runs without faults.")]
     [InlineData("--duration=20s", "The other rows include the faults, except peak throughput.")]
     [InlineData("--repeat=1", "The other rows include the faults. ")]
     public async Task The_note_on_the_stall_says_which_rows_had_faults(string option, string words)

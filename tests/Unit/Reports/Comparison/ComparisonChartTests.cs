@@ -93,6 +93,28 @@ public sealed partial class ComparisonChartTests
         Assert.Matches("\nkilled +its primary +1 node", PlainWriter.Write(PairReport.Short(Model), 100));
     }
 
+    [Theory]
+    [InlineData("raft", "ecc")]
+    [InlineData("ecc", "raft")]
+    public void A_side_that_wins_only_the_failover_is_not_denied_an_advantage(string baseline, string candidate)
+    {
+        string answer = PairReport.Answer(new(Rounds(baseline), Rounds(candidate), new ComparisonRules()));
+
+        Assert.Matches("in this, \\w+ is (better|worse)", answer);
+        Assert.DoesNotMatch("No difference|is equivalent|No advantage of ECC", answer);
+
+        // Only the stall differs.
+        static RunData[] Rounds(string store) =>
+        [
+            .. Enumerable.Range(0, 4).Select(round => Healthy("raft", round))
+                .Concat(Enumerable.Range(0, 8).Select(round => Killed(store, 0)))
+                .Select((run, seed) => run with
+                {
+                    Manifest = run.Manifest with { Strategy = store, Seed = (ulong)seed },
+                }),
+        ];
+    }
+
     [Fact]
     public void A_write_that_is_lost_at_any_kill_is_in_the_answer()
     {
