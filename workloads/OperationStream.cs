@@ -141,7 +141,7 @@ public sealed class OperationStream : IOperationStream
                 first, last, spec.HotspotDataFraction, spec.HotspotOperationFraction),
             RequestDistribution.Exponential => new ExponentialDistribution(
                 spec.ExponentialPercentile, spec.RecordCount * spec.ExponentialFraction),
-            RequestDistribution.ZipfExact => new ExactZipfDistribution(first, last),
+            RequestDistribution.ZipfExact => new ExactZipfDistribution(first, last, spec.ZipfExponent),
 
             RequestDistribution.Zipfian => Zipfian(spec, records),
             _ => throw new ArgumentOutOfRangeException(nameof(spec)),

@@ -125,6 +125,9 @@ public sealed record WorkloadSpec
 
     public required RequestDistribution RequestDistribution { get; init; }
 
+    /// <summary>The exponent of <see cref="RequestDistribution.ZipfExact"/>; 0 is uniform.</summary>
+    public required double ZipfExponent { get; init; }
+
     /// <summary>The fraction of records that are hot.</summary>
     public required double HotspotDataFraction { get; init; }
 

@@ -4,13 +4,16 @@ namespace Testbed.Workloads.Distributions;
 
 /// <summary>
 /// An exact Zipf distribution (<c>requestdistribution=zipf-exact</c>, not in YCSB). Rank r has a probability
-/// proportional to r^-0.99. It is sampled by rejection-inversion (Hormann, Derflinger, "Rejection-inversion to generate
-/// variates from monotone discrete distributions", ACM TOMACS 1996). A permutation scatters the ranks over the key
-/// range, so no two ranks share a key.
+/// proportional to r^-exponent. It is sampled by rejection-inversion (Hormann, Derflinger, "Rejection-inversion to
+/// generate variates from monotone discrete distributions", ACM TOMACS 1996). A permutation scatters the ranks over the
+/// key range, so no two ranks share a key.
 /// </summary>
 internal sealed class ExactZipfDistribution : Distribution
 {
-    private const double OneMinusTheta = 1 - Zeta.Theta;
+    /// <summary>An exponent this close to 1 counts as 1, because the general integral loses its precision.</summary>
+    private const double NearOne = 1e-6;
+
+    private readonly double _exponent;
     private readonly long _min;
     private readonly long _items;
     private readonly long _stride;
@@ -18,14 +21,15 @@ internal sealed class ExactZipfDistribution : Distribution
     private readonly double _areaLast;
     private readonly double _acceptWithin;
 
-    public ExactZipfDistribution(long min, long max)
+    public ExactZipfDistribution(long min, long max, double exponent)
     {
+        _exponent = Math.Abs(exponent - 1) < NearOne ? 1 : exponent;
         _min = min;
         _items = max - min + 1;
         _stride = CoprimeStride(_items);
         _areaFirst = Area(1.5) - 1;
         _areaLast = Area(_items + 0.5);
-        _acceptWithin = 2 - InverseArea(Area(2.5) - Zeta.Term(2));
+        _acceptWithin = 2 - InverseArea(Area(2.5) - Weight(2));
     }
 
     public override long Next(SeededRandom random)
@@ -42,17 +46,21 @@ internal sealed class ExactZipfDistribution : Distribution
             var u = _areaLast + (random.NextUnit() * (_areaFirst - _areaLast));
             var x = InverseArea(u);
             var rank = Math.Clamp((long)(x + 0.5), 1, _items);
-            if (rank - x <= _acceptWithin || u >= Area(rank + 0.5) - Zeta.Term(rank))
+            if (rank - x <= _acceptWithin || u >= Area(rank + 0.5) - Weight(rank))
             {
                 return rank;
             }
         }
     }
 
-    // The integral of x^-theta and its inverse.
-    private static double Area(double x) => StableMath.Pow(x, OneMinusTheta) / OneMinusTheta;
+    private double Weight(long rank) => StableMath.Pow(rank, -_exponent);
 
-    private static double InverseArea(double area) => StableMath.Pow(area * OneMinusTheta, 1 / OneMinusTheta);
+    // The integral of x^-exponent and its inverse.
+    private double Area(double x) =>
+        _exponent == 1 ? StableMath.Log(x) : StableMath.Pow(x, 1 - _exponent) / (1 - _exponent);
+
+    private double InverseArea(double area) =>
+        _exponent == 1 ? StableMath.Exp(area) : StableMath.Pow(area * (1 - _exponent), 1 / (1 - _exponent));
 
     // Returns a stride near n / golden ratio that is coprime to n, so that (r * stride) mod n is a permutation.
     private static long CoprimeStride(long items)

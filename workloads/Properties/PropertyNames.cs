@@ -13,7 +13,7 @@ internal static class PropertyNames
         "minfieldlength", "minscanlength", "minvaluesize", "operationcount", "readallfields",
         "readmodifywriteproportion", "readproportion", "recordcount", "requestdistribution",
         "scanlengthdistribution", "scanproportion", "updateproportion", "valuesize", "valuesizedistribution",
-        "workload", "writeallfields", "zeropadding",
+        "workload", "writeallfields", "zeropadding", "zipfianconstant",
     ];
 
     /// <summary>The YCSB properties that Testbed ignores, each with the equivalent option if there is one.</summary>

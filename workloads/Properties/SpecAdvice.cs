@@ -44,6 +44,11 @@ internal static class SpecAdvice
     private static void FindUnused(WorkloadSpec spec, PropertyBag bag)
     {
         var request = spec.RequestDistribution;
+        if (request != RequestDistribution.ZipfExact)
+        {
+            bag.Unused("requires requestdistribution=zipf-exact", "zipfianconstant");
+        }
+
         if (request != RequestDistribution.Hotspot)
         {
             bag.Unused("requires requestdistribution=hotspot", "hotspotdatafraction", "hotspotopnfraction");

@@ -1,5 +1,6 @@
 using System.Globalization;
 using Testbed.Operations;
+using Testbed.Workloads.Distributions;
 
 namespace Testbed.Workloads.Properties;
 
@@ -13,6 +14,7 @@ internal sealed class SpecReader(
     private const long MaxSeconds = 30 * 24 * 3600;
     private const string RetryLimit = "core_workload_insertion_retry_limit";
     private const string RetryInterval = "core_workload_insertion_retry_interval";
+    private const string ZipfExponent = "zipfianconstant";
     private const string FromZero = "from 0 to 1e9";
     private const string Fraction = "from 0 to 1";
     private static readonly string[] Orders = ["hashed", "ordered"];
@@ -132,6 +134,7 @@ internal sealed class SpecReader(
             MaxTransactionSteps = OfLists("maxtransactionlength", 4, 100),
             MaxAppendsPerList = OfLists("maxlistlength", 8, 1000),
             RequestDistribution = request,
+            ZipfExponent = _bag.Has(ZipfExponent) ? _bag.Real(ZipfExponent, Zeta.Theta, 0, 5, "from 0 to 5") : Zeta.Theta,
             HotspotDataFraction = _bag.Real("hotspotdatafraction", 0.2, 0, 1, Fraction, ofHundred: 1),
             HotspotOperationFraction = _bag.Real("hotspotopnfraction", 0.8, 0, 1, Fraction, ofHundred: 1),
             ExponentialPercentile = _bag.Real(

@@ -30,6 +30,7 @@ public sealed class SetupTests : IDisposable
         ["compareandsetproportion"] = ("0.3", "workload=cas"), ["workload"] = ("cas", ""),
         ["exponential.frac"] = ("0.5", "requestdistribution=exponential"),
         ["exponential.percentile"] = ("50", "requestdistribution=exponential"),
+        ["zipfianconstant"] = ("1.2", "requestdistribution=zipf-exact"),
         ["hotspotdatafraction"] = ("0.5", "requestdistribution=hotspot"),
         ["hotspotopnfraction"] = ("0.5", "requestdistribution=hotspot"),
         ["fieldlengthdistribution"] = ("uniform", ""), ["minfieldlength"] = ("7", "fieldlengthdistribution=uniform"),

@@ -291,7 +291,8 @@ public sealed class VaryTests : IDisposable
     }
 
     [Theory]
-    [InlineData("p.zipfianconstant=0.5,1.2", "no effect")]
+    [InlineData("p.zipfianconstant=0.5,1.2", "requestdistribution=zipf-exact")]
+    [InlineData("p.table=a,b", "no effect")]
     [InlineData("p.threadcount=1,8", "--clients")]
     [InlineData("p.target=100,200", "--rate")]
     [InlineData("p.hotspotdatafraction=0.1,0.3", "requestdistribution=hotspot")]
@@ -310,6 +311,7 @@ public sealed class VaryTests : IDisposable
 
     [Theory]
     [InlineData("--vary seed=1,2")]
+    [InlineData("-p requestdistribution=zipf-exact --vary p.zipfianconstant=0.5,1.2")]
     [InlineData("--systems raft,ecc --vary reads=index,lease")]
     [InlineData("--systems raft --vary node-program=old,new --force")]
     [InlineData("--vary nodes=redis://a:1,redis://b:1")]

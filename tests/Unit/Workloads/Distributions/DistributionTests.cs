@@ -74,11 +74,17 @@ public sealed class DistributionTests
         AssertFrequencies(new ZipfianDistribution(0, n - 1), 0, expected);
     }
 
-    [Fact]
-    public void Exact_zipf_has_exactly_the_frequencies_of_zipf()
+    [Theory]
+    [InlineData(0, 500)]
+    [InlineData(0.5, 500)]
+    [InlineData(0.99, 500)]
+    [InlineData(1, 500)]
+    [InlineData(1 + 1e-15, 500)]
+    [InlineData(1.2, 500)]
+    [InlineData(5, 6)]
+    public void Exact_zipf_has_exactly_the_frequencies_of_zipf(double exponent, int n)
     {
-        const int n = 500;
-        var distribution = new ExactZipfDistribution(0, n - 1);
+        var distribution = new ExactZipfDistribution(0, n - 1, exponent);
         var random = new SeededRandom(7);
         var counts = new long[n];
         for (var i = 0; i < Draws; i++)
@@ -86,7 +92,9 @@ public sealed class DistributionTests
             counts[distribution.NextRank(random) - 1]++;
         }
 
-        AssertChiSquare(counts, [.. Enumerable.Range(1, n).Select(r => Math.Pow(r, -0.99) / Zeta.Of(n))]);
+        double[] weights = [.. Enumerable.Range(1, n).Select(rank => Math.Pow(rank, -exponent))];
+        var total = weights.Sum();
+        AssertChiSquare(counts, [.. weights.Select(weight => weight / total)]);
     }
 
     [Theory]
@@ -96,7 +104,7 @@ public sealed class DistributionTests
     [InlineData(1000)]
     public void Exact_zipf_gives_every_rank_a_number_of_its_own(int n)
     {
-        var distribution = new ExactZipfDistribution(10, 9 + n);
+        var distribution = new ExactZipfDistribution(10, 9 + n, Zeta.Theta);
         var random = new SeededRandom(3);
         var seen = new HashSet<long>();
         for (var i = 0; i < 300 * n; i++)
