@@ -88,7 +88,7 @@ public sealed record RoundKind(RoundShare Share, string Words = "")
     /// <summary>True if other programs' load does not make the round run again.</summary>
     public bool ToleratesDisturbance { get; init; }
 
-    /// <summary>What a series lacks if the store cannot complete this kind. Null if that ends the series.</summary>
+    /// <summary>The topic to omit if the store cannot complete this kind. Null if that ends the series.</summary>
     public string? OptionalTopic { get; init; }
 
     /// <summary>The name in <c>--allow</c> that switches this kind off, or null.</summary>
