@@ -34,10 +34,10 @@ public sealed class CiRunTests
 
     [Theory]
     [InlineData("quick", 2)]
-    [InlineData("unit", 6)]
+    [InlineData("unit", 16)]
     [InlineData("simulation", 16)]
     [InlineData("process-lane", 16)]
-    public async Task Only_early_tiers_stop_a_run_and_a_rerun_repeats_no_test_that_passed(string tier, int testsRun)
+    public async Task Only_the_quick_tier_stops_a_run_and_a_rerun_repeats_no_test_that_passed(string tier, int testsRun)
     {
         using var clone = await ScratchClone.CreateAsync();
         var first = await clone.RunAsync(Set($"{tier}.second", "Fail") + ".ci/run", 1);
