@@ -38,6 +38,12 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
     /// <summary>The distance from the legend's text baseline to the bottom of the panel header.</summary>
     public const double LegendLift = 9;
 
+    /// <summary>The distance from a panel's left edge to the baseline of its rotated Y axis title.</summary>
+    public const double AxisTitleBaseline = 22;
+
+    /// <summary>The room for the title's descenders, a gap, and the ticks between the labels and the axis.</summary>
+    private const double AroundTickLabels = 17;
+
     /// <summary>The height of the label strip between the legend and the plotting area.</summary>
     private const double NamesHeight = 12;
 
@@ -61,14 +67,33 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
             .Select((line, i) => (line, placed.Header.Bottom - LegendLift - (i * SecondLine)));
 
     /// <summary>
+    /// Returns how much wider the left margins must be, so that no axis title covers a tick label. All panels get the
+    /// same amount, which keeps them aligned.
+    /// </summary>
+    private static int MissingMargin(Chart chart)
+    {
+        IEnumerable<double> missing =
+            from panel in chart.Panels
+            where panel is { Y.Label.Length: > 0, Empty: null }
+            from tick in panel.Y.Ticks
+            select AxisTitleBaseline + AroundTickLabels + ReportFont.Width(tick.Label, 11.5) - panel.LeftPadding;
+        return (int)Math.Ceiling(missing.Append(0).Max());
+    }
+
+    private static Panel Widened(Panel panel, int extra) => panel with { LeftPadding = panel.LeftPadding + extra };
+
+    /// <summary>
     /// Lays out a tight grid. With two columns, its text has 7 pt when it is printed 85 mm wide; a wide figure has 8 pt
     /// at 180 mm. Rows with the same titles show them and the labels of their X axis once.
     /// </summary>
     private static ChartLayout ForPrint(Chart chart)
     {
         int gap = chart.IsWide ? 26 : 14;
-        int margin = chart.Panels[0].LeftPadding;
-        double columnWidth = chart.Columns == 1 ? 304 : 152;
+        int extra = MissingMargin(chart);
+        int margin = chart.Panels[0].LeftPadding + extra;
+
+        // The columns give up what the margin gains, because a wider figure would be printed with smaller text.
+        double columnWidth = (chart.Columns == 1 ? 304 : 152) - Math.Ceiling((double)extra / chart.Columns);
         double top = HeaderHeight * (chart.Columns == 1 ? 0.4 : 1);
         if (chart.IsWide)
         {
@@ -77,7 +102,7 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
         }
 
         List<PlacedPanel> placed = [];
-        Panel[][] rows = [.. chart.Panels.Chunk(chart.Columns)];
+        Panel[][] rows = [.. chart.Panels.Select(panel => Widened(panel, extra)).Chunk(chart.Columns)];
         foreach ((int index, Panel[] row) in rows.Index())
         {
             bool isFirst = index == 0 || rows[index - 1][0].Title != row[0].Title;
@@ -144,10 +169,11 @@ internal sealed partial record ChartLayout(double Width, double Height, IReadOnl
         PlacedText[] subtitle = Paragraph(chart.Subtitle, 12.5, Chart.Width, SubtitleBaseline);
         double top = BelowTitle + (TextLine * Math.Max(0, subtitle.Length - 1));
         double columnWidth = (double)Chart.Width / chart.Columns;
+        int extra = MissingMargin(chart);
         List<PlacedPanel> placed = [];
         for (int first = 0; first < chart.Panels.Count; first += chart.Columns)
         {
-            Panel[] row = [.. chart.Panels.Skip(first).Take(chart.Columns)];
+            Panel[] row = [.. chart.Panels.Skip(first).Take(chart.Columns).Select(panel => Widened(panel, extra))];
             double height = row.Max(p => p.Height);
             double header = HeaderHeight + (SecondLine * row.Max(p => LinesBelowTitle(p, columnWidth)));
             double names = row.Any(p => p.NamesAbove.Any()) ? NamesHeight : 0;

@@ -230,7 +230,7 @@ public sealed class PngRenderer : ChartPainter
         }
 
         canvas.Save();
-        canvas.Translate((float)area.Left - placed.Panel.LeftPadding + 22,
+        canvas.Translate((float)(area.Left - placed.Panel.LeftPadding + ChartLayout.AxisTitleBaseline),
             (float)(area.Top + area.Bottom) / 2);
         canvas.RotateDegrees(-90);
         Text(canvas, placed.Panel.Y.Label, -ReportFont.Width(placed.Panel.Y.Label, 12) / 2, 0, 12, Tone.Muted,

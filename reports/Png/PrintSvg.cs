@@ -71,7 +71,8 @@ internal sealed class PrintSvg
         Rect area = placed.Data;
         double baseline = placed.Header.Top + ChartLayout.HeaderHeight - ChartLayout.LegendLift;
         Text(panel.Title, placed.Header.Left, baseline, "start").SetAttributeValue("font-weight", "bold");
-        Text(panel.Y.Label, -(area.Top + area.Bottom) / 2, area.Left - panel.LeftPadding + 22, "middle", Tone.Muted)
+        double axisTitle = area.Left - panel.LeftPadding + ChartLayout.AxisTitleBaseline;
+        Text(panel.Y.Label, -(area.Top + area.Bottom) / 2, axisTitle, "middle", Tone.Muted)
             .SetAttributeValue("transform", "rotate(-90)");
         Line(new([area.Left, area.Left, area.Right], [area.Top, area.Bottom, area.Bottom], Tone.Muted) { Width = 0.8 });
         foreach (Tick tick in panel.Y.Ticks)
