@@ -7,6 +7,9 @@ namespace Testbed.Evaluation;
 /// <summary>The catalog's metrics for memory and traffic per byte of value data, which sweeps show.</summary>
 internal static class PerByteMetrics
 {
+    /// <summary>Buffers and noise change the memory by a few MB, which hides the copies of less data.</summary>
+    private const long MinDataBytes = 1_000_000;
+
     public static IReadOnlyList<Metric> All { get; } =
     [
         Stored("stored_and_log", "stored + log", StoredAndLogBytes),
@@ -21,10 +24,15 @@ internal static class PerByteMetrics
         run.Run.Summary.Memory is { } memory ? memory.StoreTotalBytes + (memory.LogAllocatedBytes ?? 0) : null;
 
     public static double? HeapOverEmptyBytes(RunAnalysis run) =>
-        run.Run.Summary.Memory is { } memory ? memory.GcHeapBytes - memory.EmptyGcHeapBytes : null;
+        Growth(run, memory => memory.GcHeapBytes - memory.EmptyGcHeapBytes);
 
     public static double? RssOverEmptyBytes(RunAnalysis run) =>
-        run.Run.Summary.Memory is { } memory ? memory.RssBytes - memory.EmptyRssBytes : null;
+        Growth(run, memory => memory.RssBytes - memory.EmptyRssBytes);
+
+    /// <summary>Says why a growth of memory is left out although it was sampled. Returns null if none is.</summary>
+    public static string? Note(IEnumerable<RunAnalysis> runs) => runs.Any(IsGrowthHidden)
+        ? "Some runs have too few records to measure the growth of memory, so it is left out; raise --records."
+        : null;
 
     /// <summary>Returns the size of a run's values, or null if it varies or is unknown.</summary>
     public static int? ValueBytes(Manifest manifest)
@@ -34,6 +42,19 @@ internal static class PerByteMetrics
             && int.TryParse(properties.GetValueOrDefault("valuesize"), NumberStyles.None,
                 CultureInfo.InvariantCulture, out int bytes) && bytes > 0
             ? bytes : null;
+    }
+
+    /// <summary>Data cannot free memory, so a fall shows only that the noise is larger than the data.</summary>
+    private static long? Growth(RunAnalysis run, Func<MemoryMetrics, long?> change) =>
+        run.Run.Summary is { Memory: { } memory, Bytes.LogicalBytes: not < MinDataBytes }
+            && change(memory) is > 0 and long bytes ? bytes : null;
+
+    private static bool IsGrowthHidden(RunAnalysis run)
+    {
+        MemoryMetrics? memory = run.Run.Summary.Memory;
+        bool hasRss = memory is { RssBytes: not null, EmptyRssBytes: not null };
+        bool hasHeap = memory is { GcHeapBytes: not null, EmptyGcHeapBytes: not null };
+        return (hasRss && RssOverEmptyBytes(run) is null) || (hasHeap && HeapOverEmptyBytes(run) is null);
     }
 
     private static Metric[] SentPer(string operation)

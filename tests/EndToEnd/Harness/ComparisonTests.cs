@@ -12,7 +12,7 @@ public sealed class ComparisonTests
 
         var (exitCode, output, error) = await HarnessProcess.RunAsync(
             "compare", "--systems", "raft,ecc", "--workload", "a,b", "--kill", "2", "--budget", "50s", "--soak", "0s",
-            "--records", "500", "--rate", "500", "--clients", "16", "--max-lag", "10s", "--results", results.Root);
+            "--records", "2000", "--rate", "500", "--clients", "16", "--max-lag", "10s", "--results", results.Root);
 
         Assert.True(exitCode == 0, $"exit {exitCode}\n{output}\n{error}");
         Assert.StartsWith("ECC is better in ", output, StringComparison.Ordinal);
