@@ -30,7 +30,8 @@ public static class FaultPlanCompiler
             let written = FaultText.Parse(text, limits.Described, limits.Sites)
             from fault in written.Series(limits)
             from target in written.SiteTargets ?? Each(fault.Target, limits)
-            select new Draft(fault with { Target = target }, $"--fault \"{text}\""));
+            let origin = fault.Phase == FaultPhase.WarmUp ? -limits.WarmupNanos : 0
+            select new Draft(fault with { Target = target }, $"--fault \"{text}\"", origin));
         foreach (var draft in drafts.DistinctBy(draft => draft.Fault.Kind))
         {
             var why = limits.WhyNot(draft.Fault.Kind);
@@ -48,7 +49,7 @@ public static class FaultPlanCompiler
         // Group the faults by trigger. Overlaps can only be detected in advance between faults that have the same
         // trigger, or no trigger.
         var atOnce = drafts.Where(draft => !draft.Fault.Kind.IsAction)
-            .GroupBy(draft => draft.Fault.Trigger is { } trigger ? (trigger, draft.Fault.AtNanos) : default)
+            .GroupBy(draft => draft.Fault.Trigger is { } trigger ? (trigger, draft.FromNanos) : default)
             .Select(group => group.ToList()).ToList();
         atOnce.ForEach(group => CheckTogether(group, limits));
         DrawNodes(drafts, limits.Nodes, random);
@@ -56,7 +57,7 @@ public static class FaultPlanCompiler
         return new FaultPlan
         {
             Seed = seed,
-            Faults = [.. drafts.OrderBy(d => d.Fault.AtNanos).Select((d, i) => d.Fault with { Id = i + 1 })],
+            Faults = [.. drafts.OrderBy(d => d.FromNanos).Select((d, i) => d.Fault with { Id = i + 1 })],
         };
     }
 
@@ -172,8 +173,11 @@ public static class FaultPlanCompiler
         var (length, span) = FaultPhases.SpanOf(draft.Fault.Phase, limits);
         Refuse(draft.Fault.AtNanos < 0 || draft.Fault.AtNanos >= length,
             $"{draft.Source}: {DurationText.Format(draft.Fault.AtNanos)} is not within {span}");
+        var advice = draft.Fault.Phase == FaultPhase.WarmUp
+            ? "; without 'for' and 'every', it lasts until the measured time ends" : "";
         Refuse(draft.Fault.HealAtNanos > length,
-            $"{draft.Source}: the fault would end at {DurationText.Format(draft.Fault.HealAtNanos ?? 0)}, after {span}");
+            $"{draft.Source}: the fault would end at {DurationText.Format(draft.Fault.HealAtNanos ?? 0)}, after {span}"
+            + advice);
         Refuse(draft.Fault.HealAtNanos <= draft.Fault.AtNanos, $"{draft.Source}: the fault would end before it begins");
         var target = draft.Target;
         var misfit = target.Misfit(draft.Fault.Kind, limits);
@@ -280,7 +284,7 @@ public static class FaultPlanCompiler
     private static IEnumerable<(Draft Draft, List<Draft> Active)> WithActive(List<Draft> drafts)
     {
         var active = new List<Draft>();
-        foreach (var starting in drafts.GroupBy(d => d.Fault.AtNanos).OrderBy(group => group.Key))
+        foreach (var starting in drafts.GroupBy(d => d.FromNanos).OrderBy(group => group.Key))
         {
             active.RemoveAll(d => !d.Covers(starting.Key));
             active.AddRange(starting);
@@ -313,7 +317,8 @@ public static class FaultPlanCompiler
         }
     }
 
-    private sealed class Draft(PlannedFault fault, string source)
+    /// <param name="originNanos">The start of the fault's phase, if it shares a plan with a later phase.</param>
+    private sealed class Draft(PlannedFault fault, string source, long originNanos = 0)
     {
         public PlannedFault Fault { get; private set; } = fault;
 
@@ -321,7 +326,9 @@ public static class FaultPlanCompiler
 
         public string Source => source;
 
-        public bool Covers(long time) => Fault.AtNanos <= time && time < (Fault.HealAtNanos ?? long.MaxValue);
+        public long FromNanos => originNanos + Fault.AtNanos;
+
+        public bool Covers(long time) => FromNanos <= time && time < (originNanos + Fault.HealAtNanos ?? long.MaxValue);
 
         /// <summary>Returns true if both faults target individual nodes and are known to overlap in time.</summary>
         public bool Excludes(Draft other) =>
@@ -329,8 +336,8 @@ public static class FaultPlanCompiler
 
         /// <summary>Returns true if the other fault is an earlier slow link, which this one may join.</summary>
         public bool Follows(Draft other) =>
-            other.Fault.AtNanos < Fault.AtNanos && FaultPairs.FollowsSlowLink(other.Fault.Kind, Fault.Kind);
+            other.FromNanos < FromNanos && FaultPairs.FollowsSlowLink(other.Fault.Kind, Fault.Kind);
 
-        public bool Overlaps(Draft other) => Covers(other.Fault.AtNanos) || other.Covers(Fault.AtNanos);
+        public bool Overlaps(Draft other) => Covers(other.FromNanos) || other.Covers(FromNanos);
     }
 }

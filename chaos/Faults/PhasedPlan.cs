@@ -2,7 +2,7 @@ namespace Testbed.Faults;
 
 /// <summary>
 /// Builds a multi-phase plan from one plan per phase. Active faults are healed between phases, so faults from different
-/// phases never overlap.
+/// phases never overlap. The exception is a fault that outlasts the warm-up, which makes one plan of two phases.
 /// </summary>
 internal static class PhasedPlan
 {
@@ -11,7 +11,10 @@ internal static class PhasedPlan
     {
         // All options other than --fault apply to the measurement phase.
         var others = request with { Faults = FaultRequest.None.Faults };
-        var texts = request.Faults.ToLookup(text => FaultText.Parse(text, limits.Described, limits.Sites).First.Phase);
+        var written = request.Faults
+            .Select(text => (Text: text, Fault: FaultText.Parse(text, limits.Described, limits.Sites))).ToList();
+        var isJoined = written.Exists(each => each.Fault.Series(limits).First().OutlastsWarmUp);
+        var texts = written.ToLookup(each => PlannedWith(each.Fault.First.Phase), each => each.Text);
         var phases = texts.Select(phase => phase.Key)
             .Concat(others == FaultRequest.None ? [] : [FaultPhase.Measured]).Distinct().Order().ToList();
         return phases.Count < 2 ? [request] :
@@ -21,6 +24,9 @@ internal static class PhasedPlan
                 Faults = [.. texts[phase]],
             }),
         ];
+
+        FaultPhase PlannedWith(FaultPhase phase) =>
+            isJoined && phase == FaultPhase.WarmUp ? FaultPhase.Measured : phase;
     }
 
     public static FaultPlan Join(ulong seed, IEnumerable<FaultPlan> phases) => new()

@@ -10,10 +10,16 @@ public sealed record PlannedFault
     public required FaultTarget Target { get; init; }
     public required long AtNanos { get; init; }
 
-    /// <summary>The time at which to heal the fault. If null, it is healed at the end of its phase.</summary>
+    /// <summary>
+    /// The time at which to heal the fault. If null, it is healed at the end of its phase, unless it
+    /// <see cref="OutlastsWarmUp"/>.
+    /// </summary>
     public long? HealAtNanos { get; init; }
 
     public FaultPhase Phase { get; init; }
+
+    /// <summary>True if the fault begins in the warm-up and lasts until the measurement ends.</summary>
+    public bool OutlastsWarmUp => Phase == FaultPhase.WarmUp && HealAtNanos is null;
 
     /// <summary>
     /// True if the run remains valid even when the fault has no effect. This is set for random faults, because a long

@@ -70,9 +70,7 @@ internal sealed class WrittenFault
         var (at, length) = (First.AtNanos, FaultPhases.SpanOf(First.Phase, limits).Nanos);
         if (_every is not { } every)
         {
-            // A fault that starts in the warm-up is healed before measurement begins.
-            return [First is { Phase: FaultPhase.WarmUp, HealAtNanos: null }
-                ? First with { HealAtNanos = length } : First];
+            return [First];
         }
 
         var heal = First.HealAtNanos ?? (at + (every / 2));

@@ -8,6 +8,9 @@ public sealed partial class FaultExecutor
     /// <summary>Performs the waits of <c>--failover-wait</c>. Null if the plan keeps its times.</summary>
     public ScheduleWaiter? Waiter { get; init; }
 
+    /// <summary>The executor of the measurement, which takes over the faults that outlast the warm-up.</summary>
+    public FaultExecutor? Next { get; init; }
+
     /// <summary>The time by which waits have postponed the schedule.</summary>
     public long HeldNanos => Waiter?.HeldNanos ?? 0;
 
@@ -55,6 +58,11 @@ public sealed partial class FaultExecutor
         var record = fault.Trigger is { } trigger
             ? await ApplyAtEventAsync(fault, trigger, cancel)
             : await ApplyAsync(Request(fault), null, null, cancel);
+        if (record.State == FaultState.Applied && fault.OutlastsWarmUp && Next is { } next)
+        {
+            HandOver(record, next);
+        }
+
         if (record is not { State: FaultState.Applied, HealRequestedNanos: { } heal })
         {
             return;
@@ -73,5 +81,24 @@ public sealed partial class FaultExecutor
         // Never schedule healing before the fault was observed. A restart has zero duration, so it is healed as soon as
         // the node has stopped.
         await HealAsync(record with { HealRequestedNanos = Math.Max(heal, record.ObservedNanos ?? 0) }, cancel);
+    }
+
+    /// <summary>Leaves the healing of a fault to another executor, whose own faults then avoid its node.</summary>
+    private void HandOver(FaultRecord record, FaultExecutor next)
+    {
+        lock (_lock)
+        {
+            _records.Remove(record.Fault.Id);
+        }
+
+        lock (next._lock)
+        {
+            next._records[record.Fault.Id] = record;
+        }
+
+        if (record.Node is { } node)
+        {
+            _ = next._claims.Take([node], record.Fault);
+        }
     }
 }

@@ -19,13 +19,15 @@ internal static class PlannedPhases
         FaultPlan plan, long warmupNanos, long durationNanos, long? upgradeFromNanos = null)
     {
         var phases = new List<PlannedPhase>();
-        var (inForce, applied) = (0, long.MinValue);
+        var lasting = plan.Faults.Where(fault => fault.OutlastsWarmUp).ToList();
+        var early = lasting.Max(fault => (long?)Math.Min(0, fault.AtNanos - warmupNanos));
+        var (inForce, applied) = (lasting.Count, early ?? long.MinValue);
         if (warmupNanos > 0)
         {
             phases.Add(new PlannedPhase(PhaseNames.WarmUp, -warmupNanos));
         }
 
-        phases.Add(new PlannedPhase(PhaseNames.Steady, 0));
+        phases.Add(new PlannedPhase(First(early), 0));
         foreach (var (at, isUndo) in Events(plan).Where(e => e.At < durationNanos))
         {
             EndTransient(at);
@@ -75,6 +77,16 @@ internal static class PlannedPhases
             phases.Add(new PlannedPhase(name, at));
         }
     }
+
+    /// <summary>Returns the phase with which the measurement begins.</summary>
+    /// <param name="appliedNanos">The start of the last fault that outlasts the warm-up, relative to the start of the
+    /// measurement. Null if there is none.</param>
+    public static string First(long? appliedNanos) => appliedNanos switch
+    {
+        null => PhaseNames.Steady,
+        > -TransientNanos => PhaseNames.Fault,
+        _ => PhaseNames.Degraded,
+    };
 
     private static IEnumerable<(long At, bool IsUndo)> Events(FaultPlan plan) => plan.Faults
         .Where(f => f.Phase == FaultPhase.Measured)

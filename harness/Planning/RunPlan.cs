@@ -44,8 +44,8 @@ internal sealed record RunPlan : SurveyedRun
 
     /// <summary>The time from the start of the measurement to the first planned disturbance.</summary>
     public long SteadyNanos => Faults.UpgradeAtNanos ?? Schedule.Faults
-        .Where(fault => fault.Phase == FaultPhase.Measured)
-        .Min(fault => (long?)fault.AtNanos) ?? Load.DurationNanos;
+        .Where(fault => fault.Phase == FaultPhase.Measured || fault.OutlastsWarmUp)
+        .Min(fault => (long?)(fault.OutlastsWarmUp ? 0 : fault.AtNanos)) ?? Load.DurationNanos;
 
     /// <summary>The word for the run's faults in the name of its directory.</summary>
     public string FaultWord

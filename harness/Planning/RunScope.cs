@@ -14,7 +14,7 @@ internal static class RunScope
         WorkloadSpec workload, FaultPlan plan, long? upgradeAtNanos, LoadSettings load, StoreSetup store,
         Placement place)
     {
-        var planned = PlannedPhases.Of(plan, 0, load.DurationNanos, upgradeAtNanos)
+        var planned = PlannedPhases.Of(plan, load.WarmupNanos, load.DurationNanos, upgradeAtNanos)
             .Select(phase => phase.Name).ToHashSet(StringComparer.Ordinal);
 
         // Add the phases that the plan omits because it cannot predict how long a recovery or upgrade takes.

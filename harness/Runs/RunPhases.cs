@@ -380,7 +380,7 @@ internal sealed class RunPhases(
         using var restarts = new TimeLimit(Timeout.InfiniteTimeSpan, _clock.Time);
         using var faultsEnd = CancellationTokenSource.CreateLinkedTokenSource(end.Token, restarts.Token);
         var faults = Task.WhenAll(
-            watch.Faults.WarmUpAsync(warmupFrom, _measuredFrom, faultsEnd.Token),
+            watch.Faults.WarmUpAsync(warmupFrom, executor, faultsEnd.Token),
             BeginMeasuringAsync(executor, faultsEnd.Token));
         var room = new CapacityWatch(run.Load, run.Context.RoomOf, load.Own, recording).WatchAsync(running, end);
         var futility = new FutilityWatch(

@@ -7,7 +7,10 @@ internal static class PhasesInLine
 {
     private const long WhileNanos = 2_000_000_000;
 
-    /// <summary>Maps all faults onto one timeline. A fault without a heal time ends with its phase.</summary>
+    /// <summary>
+    /// Maps all faults onto one timeline. A fault without a heal time ends with its phase, or with the measured phase
+    /// if it outlasts the warm-up.
+    /// </summary>
     public static FaultPlan Of(FaultPlan plan)
     {
         if (plan.Faults.All(fault => fault.Phase == FaultPhase.Measured))
@@ -17,6 +20,8 @@ internal static class PhasesInLine
 
         var faults = new List<PlannedFault>();
         var from = 0L;
+        var measured = plan.Faults.Where(fault => fault.Phase == FaultPhase.Measured)
+            .Select(EndNanos).DefaultIfEmpty().Max();
         foreach (var phase in plan.Faults.GroupBy(fault => fault.Phase).OrderBy(phase => phase.Key))
         {
             var length = phase.Max(fault => EndNanos(fault));
@@ -24,7 +29,7 @@ internal static class PhasesInLine
             {
                 Phase = FaultPhase.Measured,
                 AtNanos = from + fault.AtNanos,
-                HealAtNanos = from + (fault.HealAtNanos ?? length),
+                HealAtNanos = from + (fault.OutlastsWarmUp ? length + measured : fault.HealAtNanos ?? length),
             }));
             from += length;
         }

@@ -81,6 +81,7 @@ internal static class PlanText
 
             yield return ("faults", $"{fault.Kind} {fault.Target.Word} at {Seconds(fault.AtNanos)}{PhaseOf(fault)}, undone "
                 + (fault.HealAtNanos is { } heal ? "at " + Seconds(heal)
+                    : fault.OutlastsWarmUp ? "when the measured time ends"
                     : fault.Phase == FaultPhase.Measured ? "at " + Seconds(run.Load.DurationNanos) : "at the end of that phase")
                 + (fault.IfPossible ? ", if possible" : ""));
         }

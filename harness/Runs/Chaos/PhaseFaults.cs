@@ -50,9 +50,10 @@ internal sealed class PhaseFaults(
     public Task<T> LoadAsync<T>(Func<Task<T>> load, CancellationToken cancel) =>
         BesideAsync(FaultPhase.Load, nowNanos(), _early, load, cancel);
 
-    /// <summary>Runs the warm-up faults and heals them before the measurement begins.</summary>
-    public async Task WarmUpAsync(long fromNanos, long measuredFromNanos, CancellationToken cancel)
+    /// <summary>Runs the warm-up faults. Those that outlast the warm-up pass to the measurement's executor.</summary>
+    public async Task WarmUpAsync(long fromNanos, FaultExecutor measured, CancellationToken cancel)
     {
+        var measuredFromNanos = measured.OriginNanos;
         foreach (var record in _early.Updates)
         {
             log.Updated(record with
@@ -62,7 +63,7 @@ internal sealed class PhaseFaults(
         }
 
         var part = PlanOf(FaultPhase.WarmUp, fromNanos - measuredFromNanos);
-        var executor = ExecutorOf(part, measuredFromNanos, log, measuredFromNanos);
+        var executor = ExecutorOf(part, measuredFromNanos, log, measuredFromNanos, next: measured);
         await executor.RunAsync(cancel);
         await executor.HealAllAsync(cancel);
     }
@@ -120,10 +121,10 @@ internal sealed class PhaseFaults(
 
     private FaultExecutor ExecutorOf(
         FaultPlan part, long originNanos, IFaultLog told, long endNanos = long.MaxValue,
-        ScheduleWaiter? waiter = null) =>
+        ScheduleWaiter? waiter = null, FaultExecutor? next = null) =>
         new(part, nodes, nowNanos, told, originNanos, time, guard)
         {
-            EndNanos = endNanos, Waiter = waiter, LeaderAsync = LeaderAsync, ClaimsToLead = ClaimsToLead,
+            EndNanos = endNanos, Waiter = waiter, Next = next, LeaderAsync = LeaderAsync, ClaimsToLead = ClaimsToLead,
         };
 
     private FaultPlan PlanOf(FaultPhase phase, long laterNanos) => new()

@@ -10,7 +10,7 @@ namespace Testbed.Harness.Runs.Measurements;
 /// Derives the phase of a run from its faults, notifies the view and writes <c>faults.csv</c>. The phase is "steady"
 /// until the first fault is applied, "fault" until 1.5 s after the last fault of a group, and "degraded" until the
 /// first heal is requested. It is then "recovery" until no fault is active, all nodes have caught up and goodput is
-/// back, and "recovered" after that.
+/// back, and "recovered" after that. A run has no "steady" phase if a fault outlasts its warm-up.
 /// </summary>
 /// <param name="directory">The directory that contains <c>faults.csv</c>.</param>
 /// <param name="successes">Returns the number of successful operations so far.</param>
@@ -84,7 +84,9 @@ internal sealed class PhaseTracker(
             {
                 _untilNanos = untilNanos;
                 Goodput?.Begin(CountAt(fromNanos));
-                Enter(PhaseNames.Steady, fromNanos);
+                var applied = InForce.Where(each => each.Fault.OutlastsWarmUp).Max(each => each.AppliedNanos);
+                _lastAppliedNanos = applied ?? 0;
+                Enter(PlannedPhases.First(applied - fromNanos), fromNanos);
             }
         }
     }

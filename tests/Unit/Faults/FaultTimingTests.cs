@@ -34,14 +34,24 @@ public sealed class FaultTimingTests
     public void Faults_of_other_phases_count_from_their_beginning_and_come_first_and_last_in_the_plan()
     {
         var plan = Compile(
-            "kill:n1@2s for 1s in drain", "kill:n1@2s for 1s", "kill:n1@1s in warm-up", "kill:n1@2s in load");
+            "kill:n1@2s for 1s in drain", "kill:n1@2s for 1s", "kill:n1@1s for 4s in warm-up", "kill:n1@2s in load");
         Assert.Equal(
             [FaultPhase.Load, FaultPhase.WarmUp, FaultPhase.Measured, FaultPhase.Drain],
             plan.Faults.Select(fault => fault.Phase));
         Assert.Equal([1, 2, 3, 4], plan.Faults.Select(fault => fault.Id));
-
-        // What begins in the warm-up is undone in it.
         Assert.Equal("2- 1-5 2-3 2-3", Times(plan));
+    }
+
+    [Fact]
+    public void A_fault_that_outlasts_the_warm_up_keeps_its_node_from_the_faults_of_the_measured_time()
+    {
+        string[] lasting = ["kill:n0@3s in warm-up", "kill:n1@4s in warm-up"];
+        var plan = Compile(Limits with { Nodes = 3, AllowOutage = true }, ["kill:any@1s for 1s", .. lasting]);
+
+        Assert.Equal("3- 4- 1-2", Times(plan));
+        Assert.Equal(FaultTarget.Node(2), plan.Faults[2].Target);
+        Assert.Contains("3 of 5 nodes", Refusal(Limits, [.. lasting, "kill:n2@9s"]), StringComparison.Ordinal);
+        Assert.Contains("n0 is already affected", Refusal(Limits, lasting[0], "pause:n0@9s"), StringComparison.Ordinal);
     }
 
     [Fact]

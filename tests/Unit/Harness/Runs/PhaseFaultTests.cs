@@ -27,7 +27,7 @@ public sealed class PhaseFaultTests
         Assert.Equal([1], _healed);
         Assert.Empty(_nodes.Log);
 
-        _time.Run(() => faults.WarmUpAsync(5 * Second, 10 * Second, Cancel));
+        _time.Run(() => faults.WarmUpAsync(5 * Second, faults.Measured(10 * Second), Cancel));
         _time.Run(() => faults.DrainAsync(10 * Second, WorkAsync, Cancel));
         Assert.Equal(
             ["1s pause n1", "2s resume n1", "6s pause n2", "7s resume n2", "8s pause n0", "9s resume n0"],
