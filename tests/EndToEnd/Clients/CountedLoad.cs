@@ -1,3 +1,4 @@
+using System.Buffers.Binary;
 using System.Collections.Concurrent;
 using System.Diagnostics;
 using System.Text;
@@ -17,7 +18,7 @@ namespace Testbed.Tests.EndToEnd.Clients;
 
 /// <summary>
 /// The real engine, client and recorder, behind a relay for each node. The relays count requests by their keys, and so
-/// need not know any protocol.
+/// need not know any protocol, except for the ids of ECC's reads.
 /// </summary>
 internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
 {
@@ -44,6 +45,10 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     private readonly LoadGenerator _generator;
     private readonly OperationType _awaited;
     private readonly ConcurrentDictionary<int, bool> _usedConnections = new();
+
+    // How often each node has received each of ECC's reads, by the read's id.
+    private readonly Dictionary<ulong, int[]> _copies = [];
+    private readonly bool _isCoded;
     private Task _running = Task.CompletedTask;
     private int _acceptedBefore;
     private long _received;
@@ -55,12 +60,11 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     {
         _name = $"{condition}, {retries} retries";
 
-        // A read of ECC's is one message to each of its two nodes. So it is counted, and delayed, only at the second.
-        var isCoded = cluster.Options.Strategy == "ecc";
+        _isCoded = cluster.Options.Strategy == "ecc";
         Relays =
         [
             .. cluster.Addresses.Select((address, node) =>
-                isCoded && node == 0 ? new Relay(address) : new Relay(address) { Inspect = Receive }),
+                new Relay(address) { Inspect = (connection, data) => Receive(node, connection, data) }),
         ];
         var options = new KvClientOptions
         {
@@ -72,8 +76,8 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
         var directory = RunDirectory.Create(_files.Path, DateTimeOffset.UnixEpoch, "store", "a", "none");
         _recorder = new RunRecorder(directory, DateTimeOffset.UnixEpoch, () => _clock.NowNanos);
         _worker = _recorder.CreateWorker();
-        _awaited = isCoded ? OperationType.Read : OperationType.Update;
-        var file = WorkloadFile.Shipped(isCoded ? "c" : "a")!;
+        _awaited = _isCoded ? OperationType.Read : OperationType.Update;
+        var file = WorkloadFile.Shipped(_isCoded ? "c" : "a")!;
         var spec = WorkloadSpec.Parse(file, ["fieldlength=10", "writeallfields=true"]).Spec!;
         var load = new LoadOptions
         {
@@ -88,6 +92,9 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
 
     /// <summary>The delay of everything that the client sends, including its logins and pings.</summary>
     public TimeSpan Delay { get; set; }
+
+    /// <summary>The delay of the requests to ECC's first node, which the other delays spare.</summary>
+    public TimeSpan FirstNodeDelay { get; set; }
 
     /// <summary>The time for which each request occupies one shared queue. Logins and pings do not enter it.</summary>
     public TimeSpan ServiceTime { get; set; }
@@ -212,9 +219,18 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
     }
 
     /// <summary>Counts the requests, and cuts the data before each key, so that each waits for its own turn.</summary>
-    private List<Relay.Piece> Receive(int connection, byte[] data)
+    private List<Relay.Piece> Receive(int node, int connection, byte[] data)
     {
         var key = data.AsSpan().IndexOf(PlainKey) >= 0 ? PlainKey : EncodedKey;
+        Count(node, data, key);
+
+        // A read of ECC's is one message to each of its two nodes, and must wait in the queue only once.
+        if (_isCoded && node == 0)
+        {
+            var hasRequest = data.AsSpan().IndexOf(key) >= 0;
+            return [new Relay.Piece(data, hasRequest ? FirstNodeDelay : TimeSpan.Zero)];
+        }
+
         List<Relay.Piece> pieces = [];
         foreach (var range in new ReadOnlySpan<byte>(data).Split(new ReadOnlySpan<byte>(key)))
         {
@@ -225,11 +241,44 @@ internal sealed class CountedLoad : IOperationSink, IAsyncDisposable
             }
 
             _usedConnections[connection] = true;
-            Interlocked.Increment(ref _received);
             pieces.Add(new Relay.Piece([.. key, .. data[range]], Delay + Enqueue()));
         }
 
         return pieces;
+    }
+
+    private void Count(int node, ReadOnlySpan<byte> data, ReadOnlySpan<byte> key)
+    {
+        for (var at = data.IndexOf(key); at >= 0; at = data.IndexOf(key))
+        {
+            var isRequest = !_isCoded || AddCopy(node, data[..at]);
+            Interlocked.Add(ref _received, isRequest ? 1 : 0);
+            data = data[(at + key.Length)..];
+        }
+    }
+
+    /// <summary>
+    /// Notes a message of an ECC read, and returns true if it counts as a request. A read counts as often as it reached
+    /// the node that was asked most, since a resend goes only to the nodes that still owe a vote.
+    /// </summary>
+    private bool AddCopy(int node, ReadOnlySpan<byte> beforeKey)
+    {
+        // The id and the key's length precede the key, unless they came with earlier data.
+        const int IdAndLengthBytes = sizeof(ulong) + sizeof(ushort);
+        if (beforeKey.Length < IdAndLengthBytes)
+        {
+            return false;
+        }
+
+        var id = BinaryPrimitives.ReadUInt64LittleEndian(beforeKey[^IdAndLengthBytes..]);
+        lock (_lock)
+        {
+            _copies.TryAdd(id, new int[Relays.Count]);
+            var copies = _copies[id];
+            var most = copies.Max();
+            copies[node]++;
+            return copies[node] > most;
+        }
     }
 
     /// <summary>Returns the time until a request that arrives now has been served.</summary>

@@ -50,6 +50,10 @@ public sealed class RequestCountTests : IDisposable
         }
 
         await CountAsync("restart", isFault: true, RestartAsync);
+        if (store == "ecc")
+        {
+            await CountAsync("slow restart", isFault: true, RestartSlowlyAsync);
+        }
     }
 
     [Theory]
@@ -153,6 +157,15 @@ public sealed class RequestCountTests : IDisposable
         await KillAsync(loads, 0);
         await _cluster.StartAsync(0, Cancel);
         Array.ForEach(loads, load => load.Relays[0].Listen());
+    }
+
+    /// <summary>Delays the first answers of the restarted node, so that the client asks only that node again.</summary>
+    private async Task RestartSlowlyAsync(CountedLoad[] loads)
+    {
+        Array.ForEach(loads, load => load.FirstNodeDelay = TimeSpan.FromSeconds(1));
+        await RestartAsync(loads);
+        await AwaitOperationsAsync(loads, 3 * CountedLoad.Rate);
+        Array.ForEach(loads, load => load.FirstNodeDelay = TimeSpan.Zero);
     }
 
     private async Task FailOverAsync(CountedLoad[] loads)
