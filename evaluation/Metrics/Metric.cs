@@ -54,6 +54,9 @@ internal sealed record Metric(
     /// <summary>True if the metric measures the impact of faults.</summary>
     public bool IsOfFaults { get; init; }
 
+    /// <summary>The state of the cluster that the metric covers, or null if it is not limited to one.</summary>
+    public OutageState? State { get; init; }
+
     /// <summary>True for the metrics of <see cref="StageFigures"/>.</summary>
     public bool IsOfStages { get; init; }
 

@@ -29,8 +29,11 @@ public enum RoundFaults
     /// <summary>The primary is killed in waves, as often as the cluster can recover. Late rounds spare it.</summary>
     Failovers,
 
-    /// <summary>Like <see cref="Failovers"/>, but every second round spares the primary.</summary>
-    FailoversInTurn,
+    /// <summary>
+    /// The cluster is measured healthy, without its nodes, and while they rebuild. They stay down equally long on all
+    /// sides. Every second round spares the primary.
+    /// </summary>
+    Outages,
 }
 
 /// <summary>The load of a round, as far as it differs from the user's.</summary>
@@ -44,8 +47,11 @@ public sealed record RoundLoad
     /// <summary>True for a closed loop that saturates the store.</summary>
     public bool IsAtPeak { get; init; }
 
-    /// <summary>The number of clients, unless the user gives one. Null keeps the usual number.</summary>
-    public int? Clients { get; init; }
+    /// <summary>True if the round has the number of clients with which a search found each side's peak.</summary>
+    public bool FollowsSearch { get; init; }
+
+    /// <summary>True for rates that rise beyond the peak, and do so again with the user's kills in force.</summary>
+    public bool IsCurve { get; init; }
 
     public bool HasManyConnections { get; init; }
 
@@ -98,8 +104,8 @@ public sealed record RoundKind(RoundShare Share, string Words = "")
 
     public bool HasKills => Faults != RoundFaults.None;
 
-    /// <summary>True if the round is made for its stall, and so restarts a primary once it has a successor.</summary>
-    public bool MeasuresFailover => Faults is RoundFaults.Failovers or RoundFaults.FailoversInTurn;
+    /// <summary>True if the round is made for its stall, so that a primary stays down until it has a successor.</summary>
+    public bool MeasuresFailover => Faults is RoundFaults.Failovers or RoundFaults.Outages;
 
     /// <summary>The checks that only this kind measures, or null if there are none.</summary>
     public CheckScope? Checks { get; init; }

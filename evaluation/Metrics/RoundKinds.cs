@@ -11,6 +11,9 @@ public static class RoundKinds
         Metrics = RoundMetrics.OfMain,
     };
 
+    /// <summary>A run in the search for a peak, which comes before all rounds and gives no sample.</summary>
+    public static RoundKind Search { get; } = new(new("search", Weight: 0)) { Load = new() { IsAtPeak = true } };
+
     private static readonly RoundKind Trial = new(new("trial", Weight: 0)) { IsTrial = true };
 
     /// <summary>Shows what short, sliced rounds hide.</summary>
@@ -35,12 +38,11 @@ public static class RoundKinds
             Checks = CheckScope.FollowerKill, Metrics = RoundMetrics.WithKills,
         };
 
-    /// <summary>With the usual 64 clients, the built-in stores reach only half to two thirds of their peak.</summary>
     private static readonly RoundKind Peak = new(new("saturation", Weight: 2) { Planned = 4 }, " at saturation")
     {
-        Load = new() { IsAtPeak = true, Clients = 256, AwaitsWidening = true },
+        Load = new() { IsAtPeak = true, FollowsSearch = true, AwaitsWidening = true },
         OptionalTopic = "the rounds at saturation", Decides = RoundMetrics.ChoosesStore,
-        Metrics = round => RoundMetrics.AtPeak(round, "saturated", "saturated", "peak throughput"),
+        Metrics = round => RoundMetrics.AtPeak(round, "saturated", "saturated", RoundMetrics.PeakLabel(round)),
     };
 
     /// <summary>The rounds of <c>compare</c>.</summary>
@@ -53,10 +55,16 @@ public static class RoundKinds
         Compared with { Share = Compared.Share with { Weight = 4 }, Decides = RoundMetrics.ChoosesStore },
         Failovers with
         {
-            Share = Failovers.Share with { Early = 0 }, Faults = RoundFaults.FailoversInTurn,
-            Decides = RoundMetrics.ChoosesStore,
+            Share = Failovers.Share with { Early = 0 }, Faults = RoundFaults.Outages,
+            Load = new() { AwaitsWidening = true }, Decides = RoundMetrics.ChoosesStore,
+            Metrics = round => [.. RoundMetrics.WithKills(round), .. StateMetrics.Of(round)],
         },
         Peak,
+        new(new("curve", Weight: 3) { Planned = 2, Early = 1 }, " through rising rates")
+        {
+            Load = new() { IsCurve = true, AwaitsWidening = true }, IsSliced = false, ToleratesDisturbance = true,
+            OptionalTopic = "the rounds through rising rates", Metrics = RoundMetrics.OfCurve,
+        },
         Soak,
         new(new("saturation_soak", Weight: 3) { IsLong = true }, " at saturation in real time")
         {

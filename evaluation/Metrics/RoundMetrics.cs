@@ -27,6 +27,10 @@ internal static class RoundMetrics
 {
     public const string CatchUp = "catch_up_us";
 
+    public const string BestGoodput = "best_goodput_per_s";
+
+    public const string BestGoodputDown = "nodes_down_best_goodput_per_s";
+
     public const string CatchUpCrossSite = "catch_up_cross_site_bytes";
 
     /// <summary>The longer of the read and the write stall. A rare kind of operation alone misses part of it.</summary>
@@ -70,6 +74,22 @@ internal static class RoundMetrics
         let own = metric.Key == Metrics.NodeCpu ? $"node CPU, {label}" : goodput ?? $"goodput, {label}"
         select Variant(metric, prefix, label) with { Label = own, AlphaWeight = metric.AlphaWeight / 2 };
 
+    /// <summary>Names the peak so that the machine's limit does not pass for the store's.</summary>
+    public static string PeakLabel(RoundRuns round) =>
+        round.Runs.Any(CpuSharing.SetsGoodput) ? "peak throughput on shared CPUs" : "peak throughput";
+
+    public static IEnumerable<Metric> OfCurve(RoundRuns round)
+    {
+        Metric[] metrics = [Best(BestGoodput, "", isDown: false), Best(BestGoodputDown, ", nodes down", isDown: true)];
+        return metrics.Where(metric => round.Runs.Any(run => metric.Value(run) is not null));
+
+        static Metric Best(string key, string state, bool isDown) => new(
+            key, "best goodput at rising rates" + state, Direction.HigherIsBetter,
+            run => CurveStage.Of(run.Run).Where(stage => stage.NodesDown > 0 == isDown)
+                .Max(stage => (double?)stage.Row.GoodputPerSecond),
+            Units.Rate) { AlphaWeight = 0.5 };
+    }
+
     public static IEnumerable<Metric> WithKills(RoundRuns round)
     {
         IReadOnlyList<Metric> all = Metrics.For(round.Runs);
@@ -97,8 +117,13 @@ internal static class RoundMetrics
     public static bool ChoosesStore(Metric metric, RunAnalysis run) => metric switch
     {
         { Round.Load.IsAtPeak: true, Parent.Key: Metrics.Goodput } => true,
+        { State: { } state, Parent.Key: var key } =>
+            (key == Metrics.Goodput && state == OutageState.Rebuilding)
+            || (key == Metrics.StoredTotal && state == OutageState.NodesDown),
         { Key: Metrics.Goodput } => !run.Run.Manifest.Load.IsPaced,
         { Key: Metrics.TotalCpu or Metrics.StoredTotal or Metrics.DataMemory or Metrics.Memory } => true,
+        { Key: Metrics.BusiestNodeCpu } => run.Run.Manifest.Nodes > 1,
+        { Key: CatchUp } => true,
         { IsStall: true } => metric is not { Parent: null, IsMixture: true },
         _ => metric is { IsPrimary: true, IsDegraded: false, Latency: not null },
     };
@@ -130,13 +155,6 @@ internal static class RoundMetrics
             all[place] = all[place] with { AlphaWeight = others, Precision = Metrics.TailPrecision };
         }
     }
-
-    /// <summary>
-    /// Returns the variants of a metric for <c>compare.csv</c>, whose keys without a prefix describe the runs with the
-    /// kills that the user asked for.
-    /// </summary>
-    public static IEnumerable<Metric> WithAndWithoutKills(Metric metric, RoundKind kills) =>
-        metric.Round.IsMain ? [metric with { Round = kills }, Variant(metric, "healthy", "healthy")] : [metric];
 
     private static RunAnalysis[] RunsOf(IEnumerable<RunPair> pairs) =>
         [.. pairs.SelectMany(pair => new[] { pair.Baseline, pair.Candidate })];

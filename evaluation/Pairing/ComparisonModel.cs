@@ -73,7 +73,7 @@ internal sealed class ComparisonModel
         ];
         Pairs = [.. points.Select(point => point.Pair).OfType<PairedRuns>()];
         Points = plan.Sides.Count == 1 ? points : [.. points.Select(point => point with { InCell = InCell(point) })];
-        IEnumerable<Metric> ofPairs = plan.Sides.Count == 1 ? [] : Pairs.SelectMany(MetricsOf);
+        IEnumerable<Metric> ofPairs = plan.Sides.Count == 1 ? [] : Pairs.SelectMany(pair => pair.Metrics);
         Metrics = [.. common.UnionBy(ofPairs.Select(metric => new SweepMetric(metric)), metric => metric.Key)];
 
         PairedRuns? InCell(ComparedPoint point) => point.Side > 0 ? point.Pair
@@ -161,11 +161,6 @@ internal sealed class ComparisonModel
     /// <summary>Returns the ratio of a point's prediction to its baseline's prediction.</summary>
     public Bounds? PredictedRatio(ComparedPoint point, SweepMetric metric) => point.Pair is null ? null
         : point.Predicted(metric) / this[Plan.BaselineCell(point.Cell), 0].Predicted(metric);
-
-    /// <summary>In <c>sweep.csv</c>, a stall without a role in its key is that at the primary's kill.</summary>
-    private static IEnumerable<Metric> MetricsOf(PairedRuns pair) => pair.Metrics.Select(metric =>
-        metric.IsMixture && pair.AtPrimaryKill(metric) is { } own
-            ? own with { Key = metric.Key, IsMixture = true } : metric);
 
     /// <summary>
     /// Adds the sweep's own metrics to a comparison's outcomes. One that only has another unit keeps the interval and

@@ -80,7 +80,7 @@ public sealed record ComparisonPlan(IReadOnlyList<string> Sides, IReadOnlyList<S
     /// Returns the cell that holds the baseline. Multiple sides are compared within a cell. A single side is compared
     /// with itself at the first value of the axis.
     /// </summary>
-    internal int BaselineCell(int cell) => Sides.Count > 1 ? cell : cell - (cell % Width);
+    public int BaselineCell(int cell) => Sides.Count > 1 ? cell : cell - (cell % Width);
 
     /// <summary>Returns the name of a run's side. That of a single side is its store, which may be varied.</summary>
     internal string SideOf(ComparedRun run) => Sides.Count > 1 ? Sides[run.Side] : run.Run.Manifest.SystemFacts.Title;

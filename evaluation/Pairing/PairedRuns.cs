@@ -62,10 +62,6 @@ internal sealed class PairedRuns
 
     public IReadOnlyList<Metric> Metrics { get; }
 
-    /// <summary>The metrics as <c>compare.csv</c> names them.</summary>
-    public IEnumerable<Metric> MetricsOfFile => !HasKillRounds ? Metrics
-        : Metrics.SelectMany(metric => RoundMetrics.WithAndWithoutKills(metric, KindFor(CheckScope.FollowerKill)));
-
     public IReadOnlyList<MetricOutcome> Outcomes { get; }
 
     /// <summary>
@@ -112,13 +108,9 @@ internal sealed class PairedRuns
 
     public MetricOutcome? Find(string key) => Outcomes.FirstOrDefault(outcome => outcome.Metric.Key == key);
 
-    /// <summary>Returns the variant of a metric that covers only the kills of a primary, or null.</summary>
-    public Metric? AtPrimaryKill(Metric metric) =>
-        Metrics.FirstOrDefault(each => each.KillsLeader == true && each.Parent?.Key == metric.Key);
-
     /// <summary>Returns the outcome of a metric that only files show.</summary>
     public MetricOutcome? FindOfFile(Metric metric) =>
-        withMixtures.FirstOrDefault(outcome => outcome.Metric.Key == (AtPrimaryKill(metric) ?? metric).Key);
+        withMixtures.FirstOrDefault(outcome => outcome.Metric.Key == metric.Key);
 
     public IEnumerable<RunPair> MainPairs => pairs[RoundShare.Main];
 
@@ -179,8 +171,8 @@ internal sealed class PairedRuns
     private PairedMetric Paired(Metric metric)
     {
         RunPair[] own = [.. PairsOf(metric)];
-        double?[] baseline = [.. own.Select(pair => metric.Value(pair.Baseline))];
-        double?[] candidate = [.. own.Select(pair => metric.Value(pair.Candidate))];
+        double?[] baseline = ValuesOf(metric, pair => pair.Baseline);
+        double?[] candidate = ValuesOf(metric, pair => pair.Candidate);
         bool isSliced = own.All(pair => pair.IsSliced);
         double? noise = !isSliced && NoiseFloor.Of(baseline) is double b && NoiseFloor.Of(candidate) is double c
             ? Math.Max(b, c) : null;
@@ -196,6 +188,24 @@ internal sealed class PairedRuns
             Pooled = Rules.IsJudgedOnce ? Pool(metric, own) : null,
             IsJudgedOnce = Rules.IsJudgedOnce && (metric.IsTail || metric.Round.HasKills || decides == true),
         };
+    }
+
+    /// <summary>
+    /// Returns one side's value in each pair. To a store without a primary all kills are one event, so its values are
+    /// scaled to the mean of them all. That keeps their spread, and so errs towards a wider interval.
+    /// </summary>
+    private double?[] ValuesOf(Metric metric, Func<RunPair, RunAnalysis> side)
+    {
+        double?[] own = [.. PairsOf(metric).Select(side).Select(metric.Value)];
+        RunAnalysis[] all = [.. pairs[metric.Round.Name].Select(side)];
+        if (metric is not { KillsLeader: not null, StallNanos: not null } || !Rules.IsJudgedOnce
+            || all.Any(run => run.Run.Manifest.SystemFacts.HasLeader))
+        {
+            return own;
+        }
+
+        double? scale = GeometricMean.Of(all.Select(metric.Value).OfType<double>()) / GeometricMean.Of(own.OfType<double>());
+        return Array.ConvertAll(own, value => value * (Units.Finite(scale) ?? 1));
     }
 
     /// <summary>

@@ -51,7 +51,7 @@ internal static class SavedSweep
             .. from row in rows
                let run = RunData.Load(Path.GetFullPath(Path.Combine(directory, "..", Path.GetFileName(row.Run))))
                let cell = (facets.IndexOf(row.SecondValue ?? "") * columns.Count) + columns.IndexOf(row.FirstValue ?? "")
-               let counts = run.Summary.HasUsableMetrics()
+               let counts = run.Summary.IsComparable()
                orderby row.Repeat
                select new ComparedRun(cell, Math.Max(0, sides.IndexOf(row.Label)), row.Repeat - 1, run, counts),
         ];

@@ -5,6 +5,8 @@ using Testbed.Harness.Clusters;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Series;
+using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Stores.Redaction;
 using Testbed.Results;
 using Testbed.Workloads;
@@ -53,7 +55,7 @@ public static class Runner
         {
             // This is the only place that leaves the caller's synchronization context, which may have a single thread
             // that is blocked on this method. Everything below therefore awaits without ConfigureAwait.
-            var run = await Task.Run(() => RunExecutor.MakeAsync(options, new LogView(log), cancel), cancel)
+            var run = await Task.Run(() => MakeAsync(options, new LogView(log), cancel), cancel)
                 .ConfigureAwait(false);
             cancel.ThrowIfCancellationRequested();
             return new RunResult(run);
@@ -62,6 +64,12 @@ public static class Runner
         {
             throw new RunFailedException(OutputFilter.Apply(e.Message), null);
         }
+    }
+
+    private static async Task<FinishedRun> MakeAsync(RunRequest asked, IRunView view, CancellationToken cancel)
+    {
+        var (run, failedSearch) = await PeakSearch.ResolveAsync(asked, new SeriesHost(view, cancel));
+        return failedSearch ?? await RunExecutor.MakeAsync(run, view, cancel);
     }
 
     private sealed class LogView(Action<string>? log) : IRunView

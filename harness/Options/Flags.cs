@@ -193,7 +193,8 @@ internal static class Flags
         "Lets an attached store evict keys, including those of other applications. The workload cache needs it there.");
 
     public static readonly Flag<LoadShape> Rate = Add(OfLoad, "--rate", Forms.Rate,
-        "Target operations per second, or 'max' to send as fast as possible (closed loop). Stages vary it: "
+        "Target operations per second, a share of the peak throughput such as 50%, or 'max' to send as fast as "
+        + "possible (closed loop). Stages vary it: "
         + "1000..20000 is a ramp, and \"1000 for 20s then 8000 for 10s then 1000 for 30s\" is a spike.",
         LoadShape.Of(DefaultRate),
         "2000; max for append; 200 with scans or when connecting through the Kubernetes API server");

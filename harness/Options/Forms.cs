@@ -36,7 +36,7 @@ internal static class Forms
             : throw Wrong(text, DurationText.TryParse(text + "ms", out nanos) && nanos > 0
                 ? $"has no unit; write {text}ms or {text}s" : NoDuration), DurationText.Format);
 
-    public static ValueForm<LoadShape> Rate { get; } = Of("N|max|STAGES", RateText.Read, RateText.Write);
+    public static ValueForm<LoadShape> Rate { get; } = Of("N|N%|max|STAGES", RateText.Read, RateText.Write);
 
     public static ValueForm<double> MinRate { get; } = Of("N", text =>
         Quantity.TryRate(text, out var rate) && rate > 0 ? rate

@@ -6,7 +6,7 @@ using Testbed.Workloads;
 namespace Testbed.Harness.Options;
 
 /// <summary>
-/// Parses and formats the value of <c>--rate</c>: a number, <c>max</c>, or stages such as
+/// Parses and formats the value of <c>--rate</c>: a number, a share of the peak, <c>max</c>, or stages such as
 /// <c>1000 for 20s then 1000..8000</c>.
 /// </summary>
 internal static partial class RateText
@@ -21,6 +21,11 @@ internal static partial class RateText
         if (text.Equals("max", StringComparison.OrdinalIgnoreCase))
         {
             return LoadShape.Max;
+        }
+
+        if (text.Contains('%', StringComparison.Ordinal))
+        {
+            return Share(text);
         }
 
         if (!SignOfStages().IsMatch(text))
@@ -49,6 +54,7 @@ internal static partial class RateText
 
     public static string Write(LoadShape shape) => shape switch
     {
+        PeakShare share => Number(share.Percent) + "%",
         { FixedRate: { } rate } => Number(rate),
         { Stages: { } stages } => string.Join(" then ", stages.Select(Text)),
         _ => "max",
@@ -57,6 +63,13 @@ internal static partial class RateText
     /// <summary>Wraps any number, so that parsing its text refuses one that is no rate.</summary>
     public static LoadShape Unchecked(double rate) =>
         double.IsPositiveInfinity(rate) ? LoadShape.Max : new LoadShape.Constant(rate);
+
+    private static PeakShare Share(string text) =>
+        text.Trim() is [.. var number, '%']
+        && double.TryParse(number.TrimEnd(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
+        && percent is >= 1 and <= 200
+            ? new PeakShare(percent)
+            : throw Forms.Wrong(text, "is not a share of the peak; expected one value from 1% to 200%, without stages");
 
     private static LoadStage Stage(string text)
     {

@@ -51,14 +51,14 @@ public sealed partial record RunSpec
     public long? Records { get => Find(Flags.Records); init => Values = Checked(Flags.Records, value); }
 
     /// <summary>
-    /// The operations offered per second, or infinity for a closed loop. The default is 200. It is null for stages,
-    /// which are set as in <c>WithOption("--rate", "100..900")</c>.
+    /// The operations offered per second, or infinity for a closed loop. The default is 200. It is null for stages
+    /// and for a share of the peak, which are set as in <c>WithOption("--rate", "100..900")</c>.
     /// </summary>
     public double? Rate
     {
         get => Boxed(Flags.Rate) switch
         {
-            LoadShape { HasStages: false } shape => shape.FixedRate ?? double.PositiveInfinity,
+            LoadShape { HasStages: false } shape and not PeakShare => shape.FixedRate ?? double.PositiveInfinity,
             _ => null,
         };
         init => Values = Checked(Flags.Rate, value is { } rate ? RateText.Unchecked(rate) : null);

@@ -135,6 +135,20 @@ public sealed record MetricOutcome(
         }
     }
 
+    /// <summary>
+    /// Student's 95 % interval of the ratio, as papers quote it. It allows neither for other metrics nor for stopping
+    /// early. Null if there are too few pairs.
+    /// </summary>
+    public Interval? PlainInterval
+    {
+        get
+        {
+            double reach = PlatformMath.Exp((Change with { IsJudgedOnce = true }).Reach(PairedComparison.IntervalEvidence));
+            return Ratio is double ratio && Pairs >= PairedComparison.MinPairs && double.IsFinite(reach)
+                ? new Interval(ratio / reach, ratio * reach) : null;
+        }
+    }
+
     /// <summary>The half-width of the 95 % interval on a log scale, or infinity if there is no interval.</summary>
     public double HalfWidth =>
         Ratio is null ? double.PositiveInfinity : Change.Reach(PairedComparison.IntervalEvidence);

@@ -10,8 +10,18 @@ internal static class ComparisonAnswer
     /// <summary>The limit of the sentences on two sides' wins.</summary>
     public const int MaxWords = 50;
 
+    /// <summary>Further sides that did not keep up are named among the warnings.</summary>
+    public const int MaxOverloads = 2;
+
     /// <param name="first">The first candidate, or null if there is none to compare.</param>
     public static string Of(ComparisonModel model, Contrast? first)
+    {
+        string?[] sentences =
+            [.. LoadText.Overloads(model).Take(MaxOverloads), Result(model, first), LoadText.ShareOfPeak(model)];
+        return string.Join(' ', sentences.OfType<string>());
+    }
+
+    private static string Result(ComparisonModel model, Contrast? first)
     {
         if (first is null)
         {
@@ -163,6 +173,8 @@ internal static class ComparisonAnswer
     {
         { IsStall: true, KillsLeader: bool isPrimary } => $"the stall when a {(isPrimary ? "primary" : "replica")} is killed",
         { IsStall: true } => "the stall at the faults",
+        { State: { } state, Parent: { } whole } =>
+            NameOf(whole) + (state == OutageState.Rebuilding ? " while rebuilding" : " with nodes down"),
         { Latency: { } latency, IsDegraded: false } when latency.Point == LatencyPoint.P50 =>
             $"median {latency.Operation} latency",
         _ when metric.Key == Metrics.StoredTotal || metric == SweepMetrics.StoredTotal.Metric => "stored bytes",

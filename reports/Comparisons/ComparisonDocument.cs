@@ -85,7 +85,7 @@ internal static class ComparisonDocument
         return
         [
             ComparisonTable.OfRuns(model),
-            LoadPoints(model),
+            LoadPoints(model, ofStages: false),
             ComparisonTable.Of(model, isVague[false]),
             new Paragraphs([.. vague, .. ComparisonNotes.OfTable(model), "See the page or --verbose for more."]),
         ];
@@ -104,12 +104,14 @@ internal static class ComparisonDocument
                let chart = RatioChart.Of(each.Item, each.Index == 0 ? name : $"{name}-{each.Index + 1}", conditions)
                select new ChartBlock(chart) { HasTitle = contrasts.Length > 1 },
             ComparisonTable.OfRuns(model),
-            LoadPoints(model),
+            LoadPoints(model, ofStages: false),
 
             // The figure of a single pair has its numbers, and its text has space for all metrics.
             isOnePair ? ComparisonTable.Of(model, all, hasStatistics: true) with { In = Media.Brief }
                 : ComparisonTable.Of(model, KeyRows.OfTable(model)),
             new Paragraphs([.. ComparisonNotes.OfTable(model)], ParagraphStyle.Notes),
+            new Section("What the failures cost", States(model)),
+            LoadPoints(model, ofStages: true) with { FoldedIn = Media.Page },
             new Section(
                 $"All {all.Length} metrics, and the method",
                 ComparisonTable.Of(model, all, hasStatistics: true) with { In = Media.Page },
@@ -127,8 +129,19 @@ internal static class ComparisonDocument
         && model.OnlyPair?.Find(row.Key) is { Verdict: MetricVerdict.Inconclusive, Ratio: not null } outcome
         && outcome.Pairs >= PairedComparison.MinPairs && outcome.HalfWidth > Math.Log(1 + Metrics.TailPrecision);
 
-    private static Section LoadPoints(ComparisonModel model) =>
-        new("Points of the curves", LoadFigure.Of(model) is { } curves ? [curves.PointTable()] : []);
+    /// <summary>The points of whole runs are a sweep's main result. Those of stages are too many for that.</summary>
+    private static Section LoadPoints(ComparisonModel model, bool ofStages) => new(
+        "Points of the curves", LoadFigure.Of(model) is { } curves && curves.IsOfStages == ofStages ? [curves.PointTable()] : []);
+
+    private static Block[] States(ComparisonModel model)
+    {
+        const string Meaning = "All stores lose their nodes for the same time, under the load of the table. Nodes count as down "
+            + "from 1.5 s after the kills, and as rebuilding from their restart until they have caught up. Stored bytes are "
+            + "those of the running nodes at the end of each state.";
+        string?[] notes = [Meaning, LoadText.GainsWhileDown(model)];
+        return KeyRows.OfStates(model).Any()
+            ? [ComparisonTable.OfStates(model), new Paragraphs([.. notes.OfType<string>()], ParagraphStyle.Notes)] : [];
+    }
 
     private static LinkList Links(ComparisonModel model) => new(
     [

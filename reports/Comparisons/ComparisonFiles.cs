@@ -19,6 +19,7 @@ internal static class ComparisonFiles
         ComparisonResult result = new(document, directory, name, painter);
         List<string> files = [.. result.Files, Document.WriteFile(directory, name + ".md", MarkdownWriter.Write(document))];
         files.Add(model.OnlyPair is { } pair ? Csv("compare", Rows(pair)) : Csv("sweep", Rows(model)));
+        files.Add(Csv("table", ComparisonTable.CsvRows(model)));
         files.AddRange(SavedSweep.WriteRules(model.Plan, directory));
         files.AddRange(NodesDownFigure.Of(model) is { } figure ? [Csv(NodesDownFigure.Name, figure.Rows)] : []);
         files.AddRange(LoadFigure.Of(model) is { } curves ? [curves.WriteCsv(directory)] : []);
@@ -70,7 +71,7 @@ internal static class ComparisonFiles
 
     /// <summary>One row per metric and pair, in base units: the raw data behind every claim.</summary>
     public static IEnumerable<ComparisonRow> Rows(PairedRuns model) =>
-        from metric in model.MetricsOfFile
+        from metric in model.Metrics
         from pair in model.PairsOf(metric).Index()
         select new ComparisonRow(
             metric.Key, pair.Index + 1, pair.Item.Baseline.Run.Manifest.RunId,

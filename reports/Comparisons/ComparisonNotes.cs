@@ -20,7 +20,9 @@ internal static class ComparisonNotes
         [
             .. model.Pairs.SelectMany(pair => pair.Fails).Select(rule => rule.Sentence),
             .. model.Plan.IsOnePair ? [] : model.Pairs.Select(pair => FailoverSummary.Of(pair)?.Warnings.Trim() ?? ""),
-            .. Crossovers(model),
+            .. LoadText.Reversals(model),
+            .. Crossovers.Of(model),
+            .. LoadText.Overloads(model).Skip(ComparisonAnswer.MaxOverloads),
             .. Missing(model),
             .. ByCell(model, rules => rules.Cautions),
             .. unequal.SelectMany(pair => pair.Comparability.Refusals).Select(why => $"FORCED although {why}."),
@@ -48,6 +50,8 @@ internal static class ComparisonNotes
                 : plan.Sides is [_, var candidate] ? $", and the verdict is that of {candidate}." : "."),
             PeakText.Of(model),
             Kills(model),
+            LoadText.GainsWhileDown(model),
+            PerByteMetrics.Note(model.Runs),
             KeyRows.Headline(model).Any(row => row.Key == Metrics.DataMemory)
                 ? "Memory for the data is the growth of all nodes since they were empty; the rest is mostly their runtime."
                 : null,
@@ -118,8 +122,9 @@ internal static class ComparisonNotes
             ? "Apart from catching up, rows that name no kill or state come from runs without faults."
             : $"The other rows include the faults{(healthy.Length == 0 ? "" : ", except " + Units.List(healthy))}.";
         string waves = FailoverSummary.Of(pair) is null ? "the faults" : "a wave of kills, averaged over the waves";
+        string pooled = pair is { Stalls.Count: > 1, Rules.IsJudgedOnce: true } ? ", and its stall is the mean of all rounds" : "";
         return $"A stall is the longest wait for a success at {waves}. {others}"
-            + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes." : "")
+            + (hasRoles && leaderless is [var side] ? $" {side} has no primary, so it loses arbitrary nodes{pooled}." : "")
             + (hasRoles && !victims.Contains(true) ? " No kill hit a primary; for that, add --kill-role primary." : "");
     }
 
@@ -175,17 +180,4 @@ internal static class ComparisonNotes
             yield return $"caution: {runs} for {string.Join("; ", names.Take(MaxNames))}{more}";
         }
     }
-
-    /// <summary>Says where a side switches between better and worse along the first axis.</summary>
-    private static IEnumerable<string> Crossovers(ComparisonModel model) =>
-        from metric in model.Metrics
-        where metric.Metric.IsPrimary && model.Plan is { Sides.Count: > 1, VariesOnlyWorkload: false }
-        from line in model.Points.GroupBy(point => (point.Side, point.Cell / model.Plan.Width))
-        let decided = line.Select(point => (point.Cell, point.Outcome(metric)?.Verdict))
-            .Where(each => each.Verdict is MetricVerdict.Better or MetricVerdict.Worse).ToArray()
-        from step in decided.Zip(decided.Skip(1))
-        where step.First.Verdict != step.Second.Verdict
-        select $"crossover in {metric.Label}: {model.Plan.NameOf(step.First.Cell, line.Key.Side)} is "
-            + $"{ComparisonText.Word(step.First.Verdict!.Value)} than {model.Plan.Sides[0]}, but "
-            + $"{ComparisonText.Word(step.Second.Verdict!.Value)} at {model.Plan.ValueOf(step.Second.Cell, 0)}.";
 }

@@ -1,6 +1,7 @@
 using Testbed.Judging;
 using Testbed.Reports.Charts;
 using Testbed.Reports.Documents;
+using Testbed.Results;
 using Row = (Testbed.Evaluation.SweepMetric Metric, int Cell);
 
 namespace Testbed.Reports.Comparisons;
@@ -24,6 +25,42 @@ internal static class ComparisonTable
         return WithAxes(table, plan, row => row.Cell)
             .Each(model.Sides, (_, side) => AddSide(table, model, side, hasStatistics ? model.OnlyPair : null));
     }
+
+    /// <summary>Gives each metric of a round with kills in every state through which the cluster passed.</summary>
+    public static Table OfStates(ComparisonModel model)
+    {
+        (IGrouping<string, SweepMetric> States, int Cell, int Side)[] rows =
+        [
+            .. from states in KeyRows.OfStates(model).GroupBy(row => row.Metric.Parent!.Label)
+               from point in model.Points
+               where states.Any(row => model.ValueOf(point, row) is not null)
+               select (states, point.Cell, point.Side),
+        ];
+        var firsts = rows.DistinctBy(row => row.States).ToHashSet();
+        var table = Table.Of(rows).Text("metric", row => firsts.Contains(row) ? row.States.Key : "");
+        return WithAxes(table, model.Plan, row => row.Cell).Text("store", row => model.Plan.Sides[row.Side])
+            .Each(OutageState.All, (_, state) => table.Number(state.Words, row =>
+                row.States.FirstOrDefault(each => each.Metric.State == state) is { } own
+                    ? own.Metric.Format(model.ValueOf(model[row.Cell, row.Side], own)) : Units.None));
+    }
+
+    /// <summary>Returns the rows of the report's tables in base units, with one row for each side.</summary>
+    public static IEnumerable<TableCsvRow> CsvRows(ComparisonModel model) =>
+        from row in KeyRows.OfTable(model).Union(KeyRows.OfStates(model))
+        from point in model.Points
+        let estimate = model.ValueOf(point, row)
+        where estimate is not null
+        let outcome = point.Outcome(row)
+        let values = point.Values(row)
+
+        // A pooled value is not the mean of the runs' values, so their interval is not its own.
+        let interval = GeometricMean.Of(values) / estimate is > 0.999 and < 1.001 ? GeometricMean.IntervalOf(values) : null
+        let plan = model.Plan
+        select new TableCsvRow(
+            row.Key, row.Label, point.Runs[0].Run.Manifest.Workload,
+            plan.VariesOnlyWorkload ? "" : ComparisonText.CellName(plan, point.Cell), plan.SideOf(point.Runs[0]),
+            Units.Finite(estimate), interval?.Low, interval?.High, outcome?.Ratio, outcome?.PlainInterval?.Low,
+            outcome?.PlainInterval?.High, outcome?.Pairs, outcome is null ? null : ComparisonText.Word(outcome.Verdict));
 
     /// <summary>Returns true if a terminal has no space for all columns, so that a mark replaces the verdict.</summary>
     public static bool IsCrowded(ComparisonPlan plan) => plan.Sides.Count > 2 || plan.HasSizes;

@@ -38,6 +38,9 @@ internal static class Conditions
         .Concat(Incidents([.. runs.Select(run => new Entry(run.Run.Manifest.SystemFacts.Title, "", run))]))
         .Concat(Disturbance(runs)));
 
+    /// <summary>Describes only what all runs have in common.</summary>
+    public static string Setup(IEnumerable<RunAnalysis> runs) => string.Join("; ", Shared(runs));
+
     public static IEnumerable<string> Incidents(ComparisonPlan plan, IEnumerable<ComparedRun> runs)
     {
         Entry[] main =

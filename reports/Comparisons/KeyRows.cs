@@ -19,12 +19,17 @@ internal static class KeyRows
     public static IEnumerable<SweepMetric> OfTable(ComparisonModel model) =>
         model.Metrics.Where(row => IsHeadline(model, row) || IsDetail(model, row)).OrderBy(row => PlaceOf(row.Metric));
 
+    /// <summary>Returns the rows of the table of states.</summary>
+    public static IEnumerable<SweepMetric> OfStates(ComparisonModel model) =>
+        model.Metrics.Where(row => row.Metric.State is not null);
+
     /// <summary>Returns a row's importance for an answer that has no space for all. Lower is more important.</summary>
     public static int RankOf(Metric metric) => metric switch
     {
         { Round.Load.IsAtPeak: true } or { Key: Metrics.Goodput } => 1,
         { IsStall: true } => metric.KillsLeader == false ? 6 : 2,
-        { IsTail: true } or { IsDegraded: true } => 8,
+        { State: not null } or { Key: RoundMetrics.CatchUp } => 6,
+        { IsTail: true } or { IsDegraded: true } or { Key: Metrics.BusiestNodeCpu } => 8,
         { Latency: not null } => 3,
         { Key: Metrics.TotalCpu or Metrics.NodeCpu } => 4,
         { Key: Metrics.StoredTotal } => 5,
@@ -41,6 +46,7 @@ internal static class KeyRows
         _ when row.Formula is not null => model.Plan.HasSizes && SweepMetrics.OverSizes.Contains(row),
         { Key: Metrics.StoredTotal or Metrics.DataMemory } => !model.Plan.HasSizes,
         { Key: Metrics.Memory or Metrics.CrossSite or RoundMetrics.CatchUp } or { IsStall: true } => true,
+        { State: not null } => Decides(model, row),
         { Key: Metrics.NotOk } => model.Runs.Any(run => row.Metric.Value(run) > 0),
 
         // At a fixed rate, the goodput usually repeats that rate.

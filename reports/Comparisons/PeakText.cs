@@ -9,6 +9,8 @@ namespace Testbed.Reports.Comparisons;
 /// <summary>Says what limited the throughput of each side in a closed loop.</summary>
 internal static class PeakText
 {
+    private const int MaxNamedCells = 3;
+
     /// <summary>Returns null if the comparison has no such row, and was not meant to have one.</summary>
     public static string? Of(ComparisonModel model)
     {
@@ -24,21 +26,44 @@ internal static class PeakText
         }
 
         // A curve over several numbers of clients has a limit for each.
-        string?[] clients = [.. runs.Select(run => run.Run.Manifest.Options.GetValueOrDefault("clients")).Distinct()];
-        IEnumerable<string> limits = runs.GroupBy(model.Plan.SideOf, run => run.Analysis)
-            .Select(side => $" With {side.Key}, {Limit([.. side])}.");
-        return clients is [string count]
-            ? $"The throughput is that of {count} clients in a closed loop.{string.Concat(limits)}" : null;
+        if (model.Plan.Axes.Any(axis => axis.Option == "clients"))
+        {
+            return null;
+        }
+
+        IGrouping<string, RunAnalysis>[] sides = [.. runs.GroupBy(model.Plan.SideOf, run => run.Analysis)];
+        IEnumerable<string> limits = sides.Select(side => $" With {side.Key} and {Clients(side)} clients, {Limit([.. side])}.");
+        return $"The throughput is that of a closed loop.{string.Concat(limits)}{Apart(model, goodput!)}";
     }
 
     /// <summary>The note on the peak throughput says whether the client set it, which is no flaw there.</summary>
     public static Summary WithoutClientLimit(RunData run) =>
-        run.Round.Load.IsAtPeak ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
+        run.Round.Load is { IsAtPeak: true } or { IsCurve: true }
+            ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
+
+    private static string Clients(IEnumerable<RunAnalysis> runs) => string.Join(" or ",
+        runs.Select(run => OfferedLoad.Of(run.Run.Manifest).Clients).OfType<int>().Distinct().Order().Select(count => Units.Count(count)));
+
+    /// <summary>Says what would limit the sides on separate machines, if shared CPUs limit them here.</summary>
+    private static string Apart(ComparisonModel model, Metric goodput)
+    {
+        string[] limits =
+        [
+            .. from point in model.Points.OrderBy(point => point.Side)
+               let runs = point.RunsOf(goodput).ToArray()
+               where model.Cells.Count() <= MaxNamedCells && runs.Any(run => CpuSharing.SetsGoodput(run.Analysis))
+               let rate = GeometricMean.Of(runs.Select(run => CpuSharing.RatePerNodeCpu(run.Analysis)).OfType<double>())
+               where rate is not null
+               let cell = ComparisonText.CellName(model.Plan, point.Cell)
+               select $"{model.Plan.SideOf(runs[0])} to {SharedCpuText.Roughly(rate.Value)}{(cell.Length > 0 ? $" ({cell})" : "")}",
+        ];
+        return limits.Length == 0 ? "" : " " + SharedCpuText.Apart(limits);
+    }
 
     private static string Limit(RunAnalysis[] runs)
     {
-        double client = Median(run => run.Run.Summary.Instrument?.CpuMicrosPerOperation * run.Goodput / 1e6);
-        double nodes = Median(run => run.Run.Summary.Bytes.CpuMicrosPerOperation * run.Goodput / 1e6);
+        double client = Median(CpuSharing.ClientCpus);
+        double nodes = Median(CpuSharing.NodeCpus);
         double others = Median(run => OtherCpus(run.Run.Summary));
         double all = Median(run => run.Run.Summary.Disturbance?.Cpus);
         string usage = !double.IsFinite(client + nodes) ? ""

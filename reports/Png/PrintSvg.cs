@@ -60,7 +60,9 @@ internal sealed class PrintSvg
         {
             double left = right - ReportFont.Width(entry.Label, 12);
             Text(entry.Label, left, y, "start", Tone.Muted);
-            Line(new([left - 26, left - 6], [y - 4, y - 4], entry.Tone) { Dashed = entry.Shape == LegendShape.Dashed });
+            Line(entry.Shape == LegendShape.Dot
+                ? new([left - 14], [y - 4], entry.Tone) { DotRadius = 4, Symbol = entry.Symbol }
+                : new([left - 26, left - 6], [y - 4, y - 4], entry.Tone) { Dashed = entry.Shape == LegendShape.Dashed });
             right = left - 40;
         }
     }
@@ -128,6 +130,14 @@ internal sealed class PrintSvg
             ("stroke-opacity", line.Opacity), ("stroke-dasharray", line.Dashed ? "5 3" : "none"));
         foreach (int i in line.DotRadius > 0 ? known : [])
         {
+            if (line.Symbol != Symbol.Circle)
+            {
+                IEnumerable<string> corners = Symbols.Corners(line.Symbol, line.DotRadius).Select(corner => string.Create(
+                    CultureInfo.InvariantCulture, $"{line.Xs[i] + corner.X:0.##},{line.Ys[i] + corner.Y:0.##}"));
+                Add("polygon", ("points", string.Join(' ', corners)), ("fill", colour));
+                continue;
+            }
+
             Add("circle", ("cx", line.Xs[i]), ("cy", line.Ys[i]), ("r", line.DotRadius - 0.75), ("stroke", colour),
                 ("stroke-width", 1.5), ("fill", line.IsHollow ? "white" : colour));
         }

@@ -26,7 +26,7 @@ internal static class RunDocument
             summary.Promises.Any(each => each is { Held: false } or { IsPromised: true, Held: null });
         string?[] subtitle = [RunWords.Version(m), RunWords.Conditions(m), $"seed {m.Seed}", m.StartedUtc];
         RunHeadline headline = RunHeadline.Of(analysis);
-        string?[] remarks = [analysis.Shortened, .. NoiseText.Cautions(summary)];
+        string?[] remarks = [analysis.Shortened, .. NoiseText.Cautions(summary), .. SharedCpuText.OfRun(analysis)];
         Block[] charts = Draw(DetailCharts);
         Block counterexample = Counterexample(run);
         Block reactions = Reactions(summary.Reactions ?? []);

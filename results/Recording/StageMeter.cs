@@ -7,7 +7,7 @@ namespace Testbed.Results;
 /// <summary>Sums up the operations of each stage of a load, and of each step of its ramps. Not thread-safe.</summary>
 internal sealed class StageMeter
 {
-    // Each step has a histogram of 270 KB, so all ramps share a budget of steps.
+    // Each step has two histograms of 270 KB, so all ramps share a budget of steps.
     private const int MaxSteps = 40;
     private const int MaxStepsPerRamp = 20;
     private const long ShortestStepNanos = 500_000_000;
@@ -186,7 +186,8 @@ internal sealed class StageMeter
     /// <param name="time">The period that is summed up. Like the stage's start, it counts from the first stage.</param>
     private sealed class Sums(int number, LoadStage stage, long stageStartNanos, Period time)
     {
-        private readonly LongHistogram _latency = Histograms.Create();
+        private readonly LongHistogram _ofReads = Histograms.Create();
+        private readonly LongHistogram _ofWrites = Histograms.Create();
 
         public int Number => number;
 
@@ -217,7 +218,7 @@ internal sealed class StageMeter
             Of(isRead).AddDue(outcome, sample);
             if (outcome.IsAnswer())
             {
-                _latency.RecordValue(sample.LatencyNanos);
+                (isRead ? _ofReads : _ofWrites).RecordValue(sample.LatencyNanos);
             }
         }
 
@@ -225,26 +226,32 @@ internal sealed class StageMeter
         {
             Reads.Add(other.Reads);
             Writes.Add(other.Writes);
-            _latency.Add(other._latency);
+            _ofReads.Add(other._ofReads);
+            _ofWrites.Add(other._ofWrites);
         }
 
         public StageRow ToRow(int step, long originNanos, long until, string limit, double writeShare)
         {
             var all = All;
+            var latency = Histograms.Create();
+            latency.Add(_ofReads);
+            latency.Add(_ofWrites);
             var planned = stage.RateAt(((time.From + until) / 2) - stageStartNanos);
             return new StageRow(
                 number, step, originNanos + time.From, originNanos + until, Math.Round(planned, 3),
                 PerSecond(all.Offered), PerSecond(all.Attempts), PerSecond(all.Good), all.Offered,
                 all.Due(Outcome.Failed) + all.Due(Outcome.Corrupt), all.Due(Outcome.Unknown), all.Due(Outcome.Shed),
-                Histograms.MicrosAt(_latency, 50), Histograms.MicrosAt(_latency, 99),
+                Histograms.MicrosAt(latency, 50), Histograms.MicrosAt(latency, 99),
                 OfAll(LatencyPoint.P50), OfAll(LatencyPoint.P99), limit,
                 WritesPlannedPerSecond: Math.Round(planned * writeShare, 3),
-                WritesGoodputPerSecond: PerSecond(Writes.Good));
+                WritesGoodputPerSecond: PerSecond(Writes.Good),
+                ReadsP50Us: Histograms.MicrosAt(_ofReads, 50), ReadsP99Us: Histograms.MicrosAt(_ofReads, 99),
+                WritesP50Us: Histograms.MicrosAt(_ofWrites, 50), WritesP99Us: Histograms.MicrosAt(_ofWrites, 99));
 
             double PerSecond(long count) => Math.Round(count / ((until - time.From) / 1e9), 3);
 
             double? OfAll(LatencyPoint point) =>
-                Histograms.MicrosOfRank(_latency, LatencyPoint.Rank(all.Offered, point.PerMille));
+                Histograms.MicrosOfRank(latency, LatencyPoint.Rank(all.Offered, point.PerMille));
         }
     }
 }

@@ -45,6 +45,7 @@ public sealed partial record FigureRow(
 
 /// <summary>A row of <c>latency-goodput.csv</c>: the latency of one operation at one point of a curve.</summary>
 /// <param name="GoodputPerS">The goodput of all operations together.</param>
+/// <param name="NodesDown">Empty if the point is a whole run, which may have had any faults.</param>
 [CsvRecord]
 public sealed partial record LoadPointRow(
     [CsvColumn("label")] string Label,
@@ -57,7 +58,28 @@ public sealed partial record LoadPointRow(
     [CsvColumn("latency_mean_us")] double? LatencyMeanUs,
     [CsvColumn("latency_p50_us")] double? LatencyP50Us,
     [CsvColumn("latency_p99_us")] double? LatencyP99Us,
-    [CsvColumn("client_limited")] bool IsClientLimited);
+    [CsvColumn("client_limited")] bool IsClientLimited,
+    [CsvColumn("nodes_down")] int? NodesDown = null,
+    [CsvColumn("kept_up")] bool KeptUp = true);
+
+/// <summary>A row of <c>table.csv</c>: one side's value in one row of a report's tables.</summary>
+/// <param name="Case">The values of the varied options, unless only the workload varies.</param>
+/// <param name="Ratio">The value relative to the baseline's. Empty for the baseline itself.</param>
+[CsvRecord]
+public sealed partial record TableCsvRow(
+    [CsvColumn("metric")] string Metric,
+    [CsvColumn("description")] string Description,
+    [CsvColumn("workload")] string Workload,
+    [CsvColumn("case")] string Case,
+    [CsvColumn("label")] string Label,
+    [CsvColumn("estimate")] double? Estimate,
+    [CsvColumn("estimate_low_95")] double? EstimateLow,
+    [CsvColumn("estimate_high_95")] double? EstimateHigh,
+    [CsvColumn("ratio")] double? Ratio,
+    [CsvColumn("ratio_low_95")] double? RatioLow,
+    [CsvColumn("ratio_high_95")] double? RatioHigh,
+    [CsvColumn("pairs")] int? Pairs,
+    [CsvColumn("change")] string? Change);
 
 /// <summary>
 /// A row of <c>sweep.csv</c>: one metric of one run, with the statistics over all runs of the same cell and side.

@@ -14,6 +14,7 @@ namespace Testbed.Results;
 /// <param name="OfferedP50Us">The median over all operations, or null if it falls among the unanswered.</param>
 /// <param name="LimitedBy">One of <see cref="StageLimits"/>.</param>
 /// <param name="Behind">One of <see cref="KindNames"/> if only that kind fell behind. Otherwise empty.</param>
+/// <param name="ReadsP50Us">The median over the answered reads.</param>
 [CsvRecord]
 public sealed partial record StageRow(
     [CsvColumn("stage")] int Stage,
@@ -35,7 +36,11 @@ public sealed partial record StageRow(
     [CsvColumn("limited_by")] string LimitedBy,
     [CsvColumn("behind")] string Behind = "",
     [CsvColumn("writes_planned_per_second")] double WritesPlannedPerSecond = 0,
-    [CsvColumn("writes_goodput_per_second")] double WritesGoodputPerSecond = 0)
+    [CsvColumn("writes_goodput_per_second")] double WritesGoodputPerSecond = 0,
+    [CsvColumn("reads_p50_us")] double? ReadsP50Us = null,
+    [CsvColumn("reads_p99_us")] double? ReadsP99Us = null,
+    [CsvColumn("writes_p50_us")] double? WritesP50Us = null,
+    [CsvColumn("writes_p99_us")] double? WritesP99Us = null)
 {
     [CsvIgnore]
     [JsonIgnore]

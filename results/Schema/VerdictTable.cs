@@ -83,6 +83,17 @@ public static class VerdictTable
         && run.ExitCode is OkExitCode or MissedExitCode or UndecidedExitCode
         && run.Causes.All(cause => cause.Kind != CauseKind.NodeLeftDown);
 
+    /// <summary>Returns true if the run is VOID only because the store did not keep up with the rate.</summary>
+    public static bool WasOnlyOverloaded(this Summary run)
+    {
+        var others = run.Causes.Where(cause => cause.Kind != CauseKind.LoadShed).ToList();
+        var otherwise = run with { Causes = others, Verdict = VerdictOf(others), ExitCode = ExitCodeOf(others) };
+        return others.Count < run.Causes.Count && otherwise.HasUsableMetrics();
+    }
+
+    /// <summary>Returns true if a comparison uses the run. That a store cannot keep up is one of its results.</summary>
+    public static bool IsComparable(this Summary run) => run.HasUsableMetrics() || run.WasOnlyOverloaded();
+
     /// <summary>Returns a copy of the summary with the causes added and the verdict and exit code recomputed.</summary>
     public static Summary WithCauses(this Summary summary, params IEnumerable<Cause> further)
     {

@@ -65,6 +65,7 @@ internal static class CompareCommand
             var finished = new ComparedRuns(context, spec.Get(Flags.Results));
             var options = makesRuns ? CompareOptions.Of(spec, context.ForRuns(parse))
                 : OfFinished(names, finished, spec, context.ForRuns(parse));
+            await Confirmation.RequireForPeakAsync(context, options.Cells.SelectMany(cell => cell), cancel);
             try
             {
                 return await context.MakeAsync(

@@ -3,6 +3,9 @@ using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
+using Testbed.Harness.Runs;
+using Testbed.Harness.Series;
+using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Cli.Commands;
@@ -31,7 +34,7 @@ internal static class RunCommand
                 ("--clean-up false", "Keeps the run's keys in your database."),
                 ("--compose PROJECT", "Tests your database in Compose; in Pods, --service."),
                 ("--workload b", "YCSB workload a to f, or a property file."),
-                ("--rate N|A..B|max", "Operations per second: fixed, a ramp, or the most."),
+                ("--rate N|A..B|50%|max", "Operations per second, a ramp, or a share of the peak."),
                 ("--duration 30s", "Length of the measurement."),
                 ("--failovers N", "Measures N failovers; see also 'harness failover'."),
                 ("--kill N", "Kills N nodes, and restarts them."),
@@ -90,10 +93,13 @@ internal static class RunCommand
     }
 
     /// <summary>Executes a run, or prints its plan if <c>--dry-run</c> is set.</summary>
-    public static Task<int> MakeAsync(
-        RunRequest run, CliContext context, string? note, CancellationToken cancel) => context.MakeAsync(
-        run, () => DryRun.ShowAsync(run, context, cancel),
-        view => context.Run(
-            run.With(run.Context with { Argv = [.. Passwords.HideAll(context.Argv)] }), view, cancel),
-        note);
+    public static async Task<int> MakeAsync(RunRequest run, CliContext context, string? note, CancellationToken cancel)
+    {
+        await Confirmation.RequireForPeakAsync(context, [run], cancel);
+        var typed = run.With(run.Context with { Argv = [.. Passwords.HideAll(context.Argv)] });
+        return await context.MakeAsync(run, () => DryRun.ShowAsync(run, context, cancel), ExecuteAsync, note);
+
+        Task<int> ExecuteAsync(IRunView view) =>
+            PeakSearch.BeforeAsync(typed, new SeriesHost(view, cancel), known => context.Run(known, view, cancel));
+    }
 }

@@ -127,7 +127,10 @@ internal static class DryRun
         }
 
         var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));
-        Write(context, [("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
+        (string, string)[] search = options.Rounds.Any(plan => plan.NeedsPeaks)
+            ? [("runs", "first a search for each side's peak; the default rate is half of the slowest, and some rounds go beyond it")]
+            : [];
+        Write(context, [.. search, ("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
         if (options.Rounds.Count > 0 && BudgetAdvice.BeforeStart(options.Rounds, options.BudgetNanos) is { } advice)
         {
             Write(context, [("note", advice)]);

@@ -162,6 +162,7 @@ internal static class PlanText
 
     private static string Rate(LoadSettings load) => load.Shape switch
     {
+        PeakShare share => Text($"{share.Percent} % of the peak that a short search finds, {load.Arrival}"),
         { FixedRate: { } rate } => Text($"{rate:#,0.##} operations/s, {load.Arrival}"),
         { HasStages: true } => $"operations/s: {RateText.Write(load.Shape)}, {load.Arrival}",
         _ => "as fast as possible",

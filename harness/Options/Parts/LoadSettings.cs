@@ -9,10 +9,19 @@ internal sealed class LoadSettings(RunSpec spec)
     public static readonly Flag<long> OperationCountFlag =
         new("operationcount", Forms.Count(1, long.MaxValue), "The number of operations after which the measurement phase ends.");
 
+    /// <summary>An internal option for a load that a comparison chose, and that may be too much for a store.</summary>
+    public static readonly Flag<bool> MayOverloadFlag =
+        new("may-overload", Forms.Switch, "Operations that are shed are a result, and do not make the run VOID.");
+
     public LoadShape Shape => AskedShape.Within(WarmupNanos, DurationNanos);
 
     /// <summary>The value of <c>--rate</c>, before its stages are fitted to the warm-up and the duration.</summary>
     public LoadShape AskedShape => spec.Get(Flags.Rate);
+
+    /// <summary>The share of the peak that <c>--rate</c> asks for, or null once the rate is known.</summary>
+    public PeakShare? Share => AskedShape as PeakShare;
+
+    public bool MayOverload => spec.Get(MayOverloadFlag);
 
     public bool IsRateChosen => spec.IsExplicit(Flags.Rate);
 

@@ -217,7 +217,7 @@ internal sealed record RunVerdict(IReadOnlyList<Cause> Causes, string Reason)
 
         // Stages, and retries after a fault, are meant to cause an overload. It is then a result, and not a mistake.
         var hasFaults = found.Schedule.Count > 0 || faults.UpgradeTo is not null;
-        if (load.Shape.HasStages || (load.Retries > 0 && hasFaults))
+        if (load.Shape.HasStages || load.MayOverload || (load.Retries > 0 && hasFaults))
         {
             yield break;
         }

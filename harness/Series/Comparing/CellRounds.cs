@@ -1,5 +1,7 @@
 using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
@@ -15,6 +17,9 @@ internal sealed class CellRounds
     /// </summary>
     private const int KillRoundsPerPair = 3;
 
+    /// <summary>The default load of a series that measures the peak.</summary>
+    private static readonly PeakShare UsualShare = new(50);
+
     private readonly CompareOptions _options;
     private readonly int _cell;
     private readonly ComparisonRules _rules;
@@ -24,21 +29,35 @@ internal sealed class CellRounds
     private readonly List<ComparedRun> _runs = [];
     private readonly List<string> _cautions = [];
 
-    public CellRounds(CompareOptions options, int cell, ComparisonRules rules, RunSeries series)
+    /// <param name="peaks">The peaks, or null if they are not known.</param>
+    /// <param name="reservedSeconds">The part of the budget that is kept for later cells.</param>
+    public CellRounds(
+        CompareOptions options, int cell, ComparedPeaks? peaks, ComparisonRules rules, RunSeries series,
+        double reservedSeconds)
     {
         _options = options;
         _cell = cell;
         _series = series;
-        var plan = options.Rounds[cell];
         _rules = rules;
-        var cellsLeft = options.Cells.Count - cell;
+        var asked = options.Rounds[cell];
+        var usual = asked.NeedsPeaks && asked.Sides.All(IsRateFree) ? UsualShare : null;
+        var plan = options.RoundsOf([.. asked.Sides.Select(AtShare)]) with { Peaks = peaks?.Of(cell) };
         _rounds = new RoundSeries(
-            plan, (side, round) => options.RunOf(cell, side, plan.Sides[side].Seed + (ulong)round), series)
+            plan, (side, round) => AtShare(options.RunOf(cell, side, plan.Sides[side].Seed + (ulong)round)), series)
         {
             Prefix = string.Concat(options.Plan!.Axes.Select(axis => $"{axis.Option} {axis.Values[cell]}, ")),
-            ReservedSeconds = Math.Max(0, series.SecondsLeft) * (cellsLeft - 1) / cellsLeft,
+            ReservedSeconds = reservedSeconds,
         };
         _realTime = new RealTimeChecks(options.Plan, _rounds);
+        if (peaks is not null)
+        {
+            _rounds.NoteChange(peaks.Describe(cell));
+        }
+
+        RunRequest AtShare(RunRequest run) => peaks?.AtShare(run, cell, usual) ?? run;
+
+        // A threshold was written for the rate that its runs have always had.
+        static bool IsRateFree(RunRequest run) => run is { Load.IsRateChosen: false, Thresholds.IsEmpty: true };
     }
 
     public IReadOnlyList<ComparedRun> Runs => _runs;
@@ -49,9 +68,23 @@ internal sealed class CellRounds
     /// <summary>The run in which a store gave wrong results, or null if there was none.</summary>
     public FinishedRun? InvalidRun { get; private set; }
 
+    /// <summary>The run that ended the rounds early, or null if none did.</summary>
+    public FinishedRun? UnusableRun { get; private set; }
+
     /// <summary>The rules for the report, with the method and the cautions of these rounds.</summary>
     public ComparisonRules Rules =>
         _rules with { Method = _rounds.Method, Cautions = [.. _cautions, .. _realTime.Cautions] };
+
+    /// <summary>Leaves out the rounds at the peak, because the search for it has failed.</summary>
+    public void OmitPeak(FinishedRun failed)
+    {
+        foreach (var kind in _rounds.Plan.Kinds.Where(kind => kind.Load.IsAtPeak))
+        {
+            _rounds.Drop(kind);
+        }
+
+        _cautions.Add($"caution: no peak was found, since {Describe(failed)}");
+    }
 
     /// <summary>Runs rounds until the result is conclusive, the budget is spent, or a run is unusable.</summary>
     public async Task MakeAsync()
@@ -105,7 +138,7 @@ internal sealed class CellRounds
     /// <summary>Returns a run that proved nothing, unless a run is invalid or was interrupted.</summary>
     private static FinishedRun? FindOverloaded(IReadOnlyList<FinishedRun> round) =>
         round.Any(run => run.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted)
-            ? null : round.FirstOrDefault(run => !run.Summary.HasUsableMetrics());
+            ? null : round.FirstOrDefault(run => !run.Summary.IsComparable());
 
     private Decision? Next() => _series.Cancel.IsCancellationRequested ? null
         : SeriesJudge.DecideComparison(_rounds.StateWith(_rules, _options.Plan!.SamplesOf(_cell, _runs, _rules)));
@@ -115,11 +148,12 @@ internal sealed class CellRounds
     {
         ExitCode = round.Select(run => run.Summary.ExitCode).Aggregate(ExitCode, ExitCodes.Worse);
         InvalidRun = round.FirstOrDefault(run => run.Summary.ExitCode == ExitCodes.Invalid);
-        if (round.FirstOrDefault(run => !run.Summary.HasUsableMetrics()) is not { } unusable)
+        if (round.FirstOrDefault(run => !run.Summary.IsComparable()) is not { } unusable)
         {
             return true;
         }
 
+        UnusableRun = unusable;
         _cautions.Add($"caution: the rounds ended early, since {Describe(unusable)}");
         return false;
     }

@@ -3,6 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Series.Searching;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Reports.Comparisons;
@@ -57,7 +58,17 @@ internal static class CompareExecutor
 
         using var progress = CompareProgress.Open(options, series);
         await records.LoadAsync();
-        var runs = await MakeRunsAsync(options, plan, progress, series);
+        var peaks = new ComparedPeaks(options, series);
+        foreach (var (cell, sides) in options.Cells.Index())
+        {
+            if (sides.Any(run => run.Load.Share is not null) && !await peaks.FindAsync(cell))
+            {
+                await records.CleanUpAsync();
+                return PeakSearch.Fail(peaks.Failed!, view);
+            }
+        }
+
+        var runs = await MakeRunsAsync(options, plan, peaks, progress, series);
         await records.CleanUpAsync();
         var worst = runs.Select(run => run.Run.Summary.ExitCode).Aggregate(ExitCodes.Ok, ExitCodes.Worse);
         var goesOn = runs.RemoveAll(run => IsInterrupted(run.Run)) > 0 && progress.Count > 0
@@ -68,7 +79,7 @@ internal static class CompareExecutor
         }
 
         rules = rules with { Cautions = [.. series.UncountedCautions()] };
-        worst = Report(options, plan, runs, rules, series, worst);
+        worst = Report(options, plan, runs, rules, series, worst, runs.FindLast(run => !run.Counts)?.Run);
         if (!goesOn)
         {
             progress.Finish();
@@ -89,11 +100,28 @@ internal static class CompareExecutor
             series.View.Note(advice);
         }
 
+        var peaks = new ComparedPeaks(options, series);
         List<CellRounds> cells = [];
         while (cells.Count < options.Cells.Count && !series.Cancel.IsCancellationRequested
             && cells.TrueForAll(cell => cell.InvalidRun is null))
         {
-            cells.Add(new CellRounds(options, cells.Count, rules, series));
+            var cellsLeft = options.Cells.Count - cells.Count;
+            var reserved = Math.Max(0, series.SecondsLeft) * (cellsLeft - 1) / cellsLeft;
+            var hasShare = options.Cells[cells.Count].Any(run => run.Load.Share is not null);
+            var searches = hasShare || options.Rounds[cells.Count].NeedsPeaks;
+            var failed = searches && !await peaks.FindAsync(cells.Count) ? peaks.Failed : null;
+            if (failed is not null && (hasShare || failed.Summary.ExitCode == ExitCodes.Invalid))
+            {
+                await records.CleanUpAsync();
+                return PeakSearch.Fail(failed, series.View);
+            }
+
+            cells.Add(new CellRounds(options, cells.Count, searches && failed is null ? peaks : null, rules, series, reserved));
+            if (failed is not null)
+            {
+                cells[^1].OmitPeak(failed);
+            }
+
             await cells[^1].MakeAsync();
         }
 
@@ -108,15 +136,17 @@ internal static class CompareExecutor
 
         worst = series.Cancel.IsCancellationRequested ? ExitCodes.Worse(worst, ExitCodes.Interrupted) : worst;
         var plan = options.Plan! with { RulesOfCells = [.. cells.Select(cell => cell.Rules)] };
-        return Report(options, plan, [.. cells.SelectMany(cell => cell.Runs)], rules, series, worst);
+        var unusable = cells.Select(cell => cell.UnusableRun?.Run).LastOrDefault(run => run is not null);
+        return Report(options, plan, [.. cells.SelectMany(cell => cell.Runs)], rules, series, worst, unusable);
     }
 
     /// <summary>
     /// Writes and prints the report. Returns the worse of the report's exit code and the runs' exit code.
     /// </summary>
+    /// <param name="unusable">The last run that could not be used, or null if there was none.</param>
     private static int Report(
         CompareOptions options, ComparisonPlan plan, List<ComparedRun> runs, ComparisonRules rules, RunSeries series,
-        int worst)
+        int worst, RunData? unusable)
     {
         var view = series.View;
         view.Phase("report");
@@ -125,8 +155,21 @@ internal static class CompareExecutor
             return Say(options, view, series.DirectoryPath, worst, result);
         }
 
-        view.Done("nothing to compare: the runs did not finish\n", null);
+        view.Done($"nothing to compare: {WhyNoReport(unusable)}\n", unusable?.DirectoryPath);
         return worst;
+    }
+
+    private static string WhyNoReport(RunData? unusable)
+    {
+        if (unusable is null || IsInterrupted(unusable))
+        {
+            return "the runs did not finish";
+        }
+
+        var rate = unusable.Manifest.OfferedRate is { } offered ? $" at {Units.Rate(offered)}" : "";
+        var remedy = unusable.Summary.Causes.Select(cause => cause.Remedy).FirstOrDefault(text => text is not null);
+        return $"the run of {unusable.Manifest.SystemFacts.Title}{rate} is {RunSeries.Describe(unusable.Summary)}"
+            + (remedy is null ? "" : $"; {TableLayout.Printable(remedy)}");
     }
 
     private static int Say(CompareOptions options, IRunView view, string directory, int worst, ComparisonResult result)
@@ -177,7 +220,7 @@ internal static class CompareExecutor
     /// An invalid or interrupted run stops the comparison, as does a void run if there is only one cell.
     /// </summary>
     private static async Task<List<ComparedRun>> MakeRunsAsync(
-        CompareOptions options, ComparisonPlan plan, CompareProgress progress, RunSeries series)
+        CompareOptions options, ComparisonPlan plan, ComparedPeaks peaks, CompareProgress progress, RunSeries series)
     {
         var cells = options.Cells.Count;
         var sides = plan.Sides.Count;
@@ -205,7 +248,7 @@ internal static class CompareExecutor
             if (data is null)
             {
                 var seed = FirstSeed(options, cell, side, progress.Seed);
-                var run = options.RunOf(cell, side, Turns.SeedOfPair(seed, round));
+                var run = peaks.AtShare(options.RunOf(cell, side, Turns.SeedOfPair(seed, round)), cell);
                 var label = $"run {i + 1} of {count}: {plan.NameOf(cell, side)}: {run.Store.Name}, seed {run.Seed}";
                 var made = await series.MakeAsync(new SeriesStep(label, _ => series.Host.MakeInOrderAsync(run)));
                 attempts = made.Attempts;
@@ -216,7 +259,7 @@ internal static class CompareExecutor
                 }
             }
 
-            var counts = data.Summary.HasUsableMetrics();
+            var counts = data.Summary.IsComparable();
             runs.Add(new ComparedRun(cell, side, round, data, counts));
             if (!counts)
             {

@@ -60,10 +60,10 @@ internal sealed record CompareOptions
 
     /// <summary>
     /// True if the comparison can be resumed. False if it refers to a container image by name, because
-    /// the image may have changed in the meantime.
+    /// the image may have changed in the meantime, or if a new search for the peak would give other rates.
     /// </summary>
     public bool CanGoOn => !Cells.SelectMany(cell => cell).Any(run =>
-        run.Place.Kind == ClusterKind.Kubernetes
+        run.Place.Kind == ClusterKind.Kubernetes || run.Load.Share is not null
         || (run.Place.Kind == ClusterKind.Docker && (run.Place.NodeImage ?? run.System.Launcher.Image) is not null));
 
     private bool IsInRounds { get; init; }
@@ -176,14 +176,13 @@ internal sealed record CompareOptions
     /// </summary>
     public string Identity() => string.Join('\n', Cells.SelectMany(cell => cell.SelectMany(IdentityOf).Append("")));
 
-    private RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides, Plan.Kinds)
+    /// <summary>Returns the plan of a cell's rounds, given the first run of each side.</summary>
+    public RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides, Plan.Kinds)
     {
         HasFailRules = FailOn.Count > 0,
         Soak = SoakNanos == 0 ? null
             : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
-
-        // Non-native nodes get a longer warm-up, so that JIT compilation is not measured.
-        WarmupNanos = cell.All(IsNative) ? RoundPlan.ShortWarmupNanos : RoundPlan.LongWarmupNanos,
+        WarmupNanos = RoundPlan.WarmupOf(cell),
     };
 
     private static IEnumerable<string> IdentityOf(RunRequest run) =>
@@ -222,9 +221,6 @@ internal sealed record CompareOptions
                 CompareFlags.Vary);
         }
     }
-
-    private static bool IsNative(RunRequest run) =>
-        run.System.BuiltIn is not null && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot;
 
     private static List<Variant> SidesOf(RunSpec spec)
     {

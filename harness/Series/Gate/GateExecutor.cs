@@ -3,6 +3,7 @@ using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
+using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
 using Testbed.Operations;
@@ -111,7 +112,7 @@ internal static class GateExecutor
             : findings with { NotCounted = "only the built-in stores have them" };
         if (findings.Verdict == GateVerdict.Passed)
         {
-            findings = await new GateRuns(options, findings, series).MakeAsync();
+            findings = await MakeRunsAsync(options, findings, series);
         }
 
         findings = findings with { Seconds = series.Elapsed.TotalSeconds, VoidRuns = series.Uncounted.Count };
@@ -130,6 +131,25 @@ internal static class GateExecutor
 
         async Task<string?> DigestAsync(GateBuild build) =>
             await series.Host.PullImageAsync(options.RunOf(build)) ?? ProgramFiles.DigestOf(build.Program);
+    }
+
+    /// <summary>Only the baseline's peak sets a rate, so that a slow candidate does not get an easier test.</summary>
+    private static async Task<GateResult> MakeRunsAsync(GateOptions options, GateResult findings, RunSeries series)
+    {
+        if (options.Run.Load.Share is { } share)
+        {
+            var (peak, last) = await PeakSearch.FindAsync(options.RunOf(findings.Baseline), "the baseline", series);
+            series.Cancel.ThrowIfCancellationRequested();
+            if (peak is null)
+            {
+                var reason = $"the baseline's peak was not found, since its run is {RunSeries.Describe(last.Summary)}";
+                return findings with { Verdict = GateVerdict.Void, Reason = reason };
+            }
+
+            options = options with { Run = options.Run.With(options.Run.Spec.With(Flags.Rate, share.Of(peak))) };
+        }
+
+        return await new GateRuns(options, findings, series).MakeAsync();
     }
 
     /// <summary>

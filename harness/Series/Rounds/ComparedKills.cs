@@ -22,13 +22,19 @@ internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole,
     private const long DefaultWaitNanos = 15_000_000_000;
 
     /// <summary>
-    /// The lag limit for external stores. After a long outage, their backlog briefly delays the generator. Discarding
-    /// such rounds would drop the slowest failovers.
+    /// After a long outage, or under a heavy load, the backlog briefly delays the generator. Discarding such
+    /// rounds would drop the slowest failovers.
     /// </summary>
     private const long MaxLagNanos = 200_000_000;
 
     /// <summary>The rounds that spare the leader. They come late, because the failover matters most.</summary>
     private static readonly int[] FollowerRounds = [4, 8, 10];
+
+    /// <inheritdoc cref="RoundPlan.FailoverNanos"/>
+    public long? FailoverNanos { get; init; }
+
+    /// <inheritdoc cref="RoundPlan.CatchUpNanos"/>
+    public long CatchUpNanos { get; init; }
 
     public RoundShare Share => HitsBothRoles ? Kind.Share with { Planned = FollowerRounds[^1] + 1 } : Kind.Share;
 
@@ -48,13 +54,17 @@ internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole,
     {
         var killsLeader = HitsLeader && !SparesLeader(index);
         var waves = KillWaves.Single(faults.Request.Kill, failoverNanos: killsLeader ? null : 0, catchUpNanos: 0);
-        if (killsLeader && CanRestartEarly(system, faults))
+        if (Kind.Faults == RoundFaults.Outages)
+        {
+            waves = KillWaves.ThroughStates(faults.Request.Kill, killsLeader ? FailoverNanos : 0, CatchUpNanos);
+        }
+        else if (killsLeader && CanRestartEarly(system, faults))
         {
             waves = KillWaves.Shortest(faults.Request.Kill);
         }
 
-        // Only the built-in stores are known to fail over within moments.
-        if (system.BuiltIn is null && !load.IsMaxLagChosen)
+        // Only the built-in stores are known to fail over within moments, and only under a light load.
+        if ((system.BuiltIn is null || load.MayOverload) && !load.IsMaxLagChosen)
         {
             healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }
@@ -74,11 +84,11 @@ internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole,
         faults.GivenWaitNanos ?? Math.Max(system.MaxFailoverNanos ?? 0, DefaultWaitNanos);
 
     private bool SparesLeader(int index) => HitsBothRoles
-        && (Kind.Faults == RoundFaults.FailoversInTurn ? index > 0 && index % 2 == 0 : FollowerRounds.Contains(index));
+        && (Kind.Faults == RoundFaults.Outages ? index > 0 && index % 2 == 0 : FollowerRounds.Contains(index));
 
     private int WavesOf(int index)
     {
-        if (SparesLeader(index))
+        if (SparesLeader(index) || Kind.Faults == RoundFaults.Outages)
         {
             return 1;
         }

@@ -15,7 +15,6 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
 {
     private const long Milli = 1_000_000;
     private const long StepNanos = 50 * Milli;
-    private const long FirstKillNanos = 100 * Milli;
     private const long BetweenKillsNanos = 50 * Milli;
 
     /// <summary>The load after a catch-up: the second that the checks need, and room for a slower catch-up.</summary>
@@ -32,6 +31,12 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
     private const long ReturnNanos = 500 * Milli;
 
     private const long MaxReturnNanos = 2_000 * Milli;
+
+    /// <summary>The time that is allowed for the first catch-up under load, before any has been measured.</summary>
+    private const long FirstCatchUpNanos = 1_500 * Milli;
+
+    /// <summary>The healthy time before the first wave.</summary>
+    private long FirstKillNanos { get; init; } = 100 * Milli;
 
     /// <summary>
     /// Plans one wave of minimal length, for a schedule that waits for the successor and the recovery. With a shorter
@@ -59,6 +64,14 @@ internal sealed record KillWaves(int Count, long DownNanos, long PauseNanos)
         // A store that is slow to notice a death may be as slow to notice the return.
         var returnNanos = overrunNanos > 0 ? MaxReturnNanos : Math.Min(catchUpNanos + ReturnNanos, MaxReturnNanos);
         return OneWave(kills, electionNanos, returnNanos);
+    }
+
+    /// <summary>Like <see cref="Single"/>, but also measures the healthy cluster and the whole rebuild.</summary>
+    public static KillWaves ThroughStates(int kills, long? failoverNanos, long catchUpNanos)
+    {
+        var wave = Single(kills, failoverNanos, catchUpNanos);
+        var rebuildNanos = RoundUp((catchUpNanos > 0 ? catchUpNanos : FirstCatchUpNanos) + ReturnNanos);
+        return wave with { FirstKillNanos = DegradedNanos, PauseNanos = Math.Max(wave.PauseNanos, rebuildNanos) };
     }
 
     /// <summary>Plans a gate's kill of followers, whose load goes on after they have caught up.</summary>

@@ -1,9 +1,13 @@
 using Testbed.Evaluation;
 using Testbed.Faults;
+using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
+using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Stores;
 using Testbed.Judging;
+using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
@@ -21,11 +25,12 @@ internal sealed record RoundPlan(
     public const long ShortWarmupNanos = 300 * Milli;
     public const long LongWarmupNanos = 2_000 * Milli;
     public const long WholeNanos = 6_000 * Milli;
+    public const long QuietNanos = 200 * Milli;
 
     private const long Milli = 1_000_000;
     private const long SlicedNanos = 2_000 * Milli;
     private const long SaturatedNanos = 700 * Milli;
-    private const long QuietNanos = 200 * Milli;
+    private const long CheckedPeakNanos = 3_000 * Milli;
 
     public RoundKind Trial => Listed.Single(kind => kind.IsTrial);
 
@@ -56,12 +61,21 @@ internal sealed record RoundPlan(
     /// <summary>The length of a gate's leak round, or null if it can have none.</summary>
     public long? LeakNanos { get; init; }
 
+    /// <summary>The peak of each side, or null if no search has found them.</summary>
+    public IReadOnlyList<FoundPeak>? Peaks { get; init; }
+
+    /// <summary>True if some rounds need each side's peak.</summary>
+    public bool NeedsPeaks => Kinds.Any(kind => kind.Load.FollowsSearch);
+
     /// <inheritdoc cref="ComparedKills.WaveNanos"/>
     public long? WaveNanos { get; init; }
 
     /// <summary>The rounds that measure failovers, or null if there are none.</summary>
     public ComparedKills? Kills => !HasKillRounds || Failovers is not { } kind ? null : new ComparedKills(
-        kind, Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos);
+        kind, Sides.Count, Sides[0].Faults.Request.KillRole, Sides.Any(side => side.System.Facts.HasLeader), WaveNanos)
+    {
+        FailoverNanos = FailoverNanos, CatchUpNanos = CatchUpNanos,
+    };
 
     /// <summary>The sum of the longest failovers that the stores of all sides declare.</summary>
     public long DeclaredFailoverNanos => Sides.Sum(side => side.System.MaxFailoverNanos ?? 0);
@@ -69,7 +83,7 @@ internal sealed record RoundPlan(
     /// <summary>
     /// The longest failover so far, or null if the latest is unknown. The built-in stores are known to be quick.
     /// </summary>
-    public long? FailoverNanos { get; init; } = Sides[0].System.BuiltIn is null ? null : 0;
+    public long? FailoverNanos { get; init; } = Sides.Any(side => side.System.BuiltIn is null) ? null : 0;
 
     /// <summary>The rate that replaces a gate's default, or null if the runs keep their own.</summary>
     public double? LoweredRate { get; private init; }
@@ -77,7 +91,7 @@ internal sealed record RoundPlan(
     /// <summary>The time that one side of a gate's round spends on starting, loading and checking.</summary>
     public long OverheadNanos { get; init; }
 
-    /// <summary>The longest catch-up of either side in a gate's kill rounds so far.</summary>
+    /// <summary>The longest catch-up of any side in the kill rounds so far.</summary>
     public long CatchUpNanos { get; init; }
 
     /// <inheritdoc cref="Planning.RunContext.HasSilentReplicas"/>
@@ -127,13 +141,19 @@ internal sealed record RoundPlan(
         return this with { LoweredRate = rate, Sides = [.. Sides.Select(side => AtRate(side, rate))] };
     }
 
+    /// <summary>Nodes that are not native get a longer warm-up, so that JIT compilation is not measured.</summary>
+    public static long WarmupOf(IEnumerable<RunRequest> sides) => sides.All(run =>
+        run.System.BuiltIn is not null && NodeBuild.Kind(run.Place.NodeProgram) == ProgramBuild.Aot)
+        ? ShortWarmupNanos : LongWarmupNanos;
+
     public RoundShare ShareOf(RoundKind kind) => kind.MeasuresFailover ? Kills!.Share : kind.Share;
 
     public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind);
 
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
-    public RunRequest Shape(RunRequest run, RoundKind kind, int index)
+    /// <param name="side">The run's place in <see cref="Sides"/>.</param>
+    public RunRequest Shape(RunRequest run, RoundKind kind, int index, int side = 0)
     {
         run = run.With(run.Context with { Round = kind, HasSilentReplicas = HasSilentReplicas }).WithoutReport();
         if (LoweredRate is { } rate)
@@ -153,7 +173,8 @@ internal sealed record RoundPlan(
             healthy = healthy.With(Flags.Warmup, IsWhole(kind) || kind.Calibrates ? LongWarmupNanos : WarmupNanos);
         }
 
-        var spec = WithFaults(WithLoad(healthy, run, kind, index), run, kind, index);
+        var spec = kind.Load.IsCurve ? CurveOf(side).AddTo(healthy, run.System)
+            : WithFaults(WithLoad(healthy, run, kind, index, side), run, kind, index);
         var context = run.Context with { QuietNanos = QuietNanos, AwaitsWidening = kind.Load.AwaitsWidening };
         return new RunRequest(spec, context);
     }
@@ -200,6 +221,7 @@ internal sealed record RoundPlan(
     {
         { Length: RoundLength.Leak } => LeakNanos is not null,
         { Length: RoundLength.Soak } when Soak is null => false,
+        { IsCurve: true } => Peaks is not null,
         { HasManyConnections: true } => Connections > 1 && Sides[0].Load.OperationCount is null,
 
         // A running store belongs to the user, who has not asked for that much load.
@@ -208,7 +230,10 @@ internal sealed record RoundPlan(
         _ => true,
     };
 
-    private RunSpec WithLoad(RunSpec healthy, RunRequest run, RoundKind kind, int index)
+    private CurvePlan CurveOf(int side) => new(
+        Peaks!.Min(peak => peak.Goodput), Peaks![side].Goodput, HasKillRounds ? Sides[side].Faults.Request.Kill : 0);
+
+    private RunSpec WithLoad(RunSpec healthy, RunRequest run, RoundKind kind, int index, int side)
     {
         var load = kind.Load;
         var spec = load.Length switch
@@ -220,7 +245,8 @@ internal sealed record RoundPlan(
         };
         spec = load.IsAtPeak ? spec.Without(Flags.Arrival).With(Flags.Rate, LoadShape.Max) : spec;
         spec = load.HasManyConnections ? spec.With(Flags.Connections, Connections) : spec;
-        return load.Clients is { } clients && !run.Load.AreClientsChosen ? spec.With(Flags.Clients, clients) : spec;
+        var usual = run.Load.AreClientsChosen ? run.Load.Clients : PeakSearch.FirstClients;
+        return load.FollowsSearch ? spec.With(Flags.Clients, Peaks?[side].Clients ?? usual) : spec;
     }
 
     private long ShortNanos(RunRequest run, RoundKind kind, int index)
@@ -238,7 +264,8 @@ internal sealed record RoundPlan(
     }
 
     /// <summary>At the peak, a long --duration would give a history too large to check.</summary>
-    private long SoakNanosOf(RoundKind kind) => kind.Load.IsAtPeak ? Math.Min(Soak!.Nanos, WholeNanos) : Soak!.Nanos;
+    private long SoakNanosOf(RoundKind kind) =>
+        kind.Load.IsAtPeak ? Math.Min(Soak!.Nanos, CheckedPeakNanos) : Soak!.Nanos;
 
     /// <summary>Adds a round's kills, which also set its length.</summary>
     private RunSpec WithFaults(RunSpec spec, RunRequest run, RoundKind kind, int index)

@@ -157,7 +157,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         _shares[kind.Name] = share with { Done = share.Done + 1, Seconds = share.Seconds + seconds };
         _count++;
         FitLaterRounds(kind, first.Load.DurationNanos, runs);
-        if (runs.All(run => run.Summary.Verdict.Counts()))
+        if (runs.All(run => run.Summary.Verdict.Counts() || run.Summary.WasOnlyOverloaded()))
         {
             var nanos = kind.Load.IsSoak ? _plan.Soak!.Nanos : first.Load.DurationNanos;
             _runs.Add((kind, nanos, [.. runs.Select(run => run.Summary)]));
@@ -195,12 +195,12 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
             _plan = _plan with { WaveNanos = kills.WaveNanosAfter(share.Done - 1, runs.Select(run => run.Run)) };
         }
 
-        if (kind.Faults == RoundFaults.Replicas)
+        if (kind.Faults is RoundFaults.Replicas or RoundFaults.Outages)
         {
             _plan = _plan with { CatchUpNanos = Math.Max(_plan.CatchUpNanos, KillWaves.LongestCatchUpNanos(runs)) };
         }
 
-        if (kind.Faults == RoundFaults.Primary)
+        if (kind.Faults is RoundFaults.Primary or RoundFaults.Outages)
         {
             var latest = KillWaves.LongestFailoverNanos(runs);
             _longestFailoverNanos = Math.Max(_longestFailoverNanos, latest ?? 0);
@@ -292,7 +292,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private RunRequest RunOf(int side, RoundKind kind)
     {
-        var run = _plan.Shape(runOf(side, _count), kind, CountOf(kind));
+        var run = _plan.Shape(runOf(side, _count), kind, CountOf(kind), side);
         return kind.IsTrial ? run.KeptIn(Path.Combine(series.DirectoryPath, "first")) : run;
     }
 
@@ -305,7 +305,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private string Counts()
     {
-        var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key.MeasuresFailover
+        var counts = _runs.GroupBy(run => run.Kind).Select(same => same.Key.Faults == RoundFaults.Failovers
             ? Invariant($"{same.Count()} with kills in real time, in which each kill waits for recovery from the last")
             : Invariant($"{same.Count()}{Words(same.Key)} of {Lengths(same.Select(run => run.DurationNanos))} per side"));
         var stores = _plan.Sides.Any(side => side.Place.Kind == ClusterKind.Attach) ? "running stores" : "fresh clusters";

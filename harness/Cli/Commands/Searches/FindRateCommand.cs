@@ -1,6 +1,7 @@
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Options;
+using Testbed.Harness.Series;
 using Testbed.Harness.Series.Searching;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
@@ -36,12 +37,14 @@ internal static class FindRateCommand
             Flags.MinGoodput with { IsHidden = true }, // Parsed only so that it can be rejected with an explanation.
             OptionSources.File,
         ]);
-        return command.Does(context, (spec, parse, cancel) =>
+        return command.Does(context, async (spec, parse, cancel) =>
         {
             var run = SearchedRun.Of(spec, context.ForRuns(parse));
-            return context.MakeAsync(
+            await Confirmation.RequireForPeakAsync(context, [run], cancel);
+            return await context.MakeAsync(
                 run, () => DryRun.ShowSearchAsync(run, context, cancel),
-                view => context.FindRate(run, view, cancel));
+                view => PeakSearch.BeforeAsync(
+                    run, new SeriesHost(view, cancel), known => context.FindRate(known, view, cancel)));
         });
     }
 }

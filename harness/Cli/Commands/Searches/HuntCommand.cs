@@ -1,8 +1,10 @@
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Options;
+using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Hunting;
+using Testbed.Harness.Series.Searching;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
 
@@ -46,7 +48,12 @@ internal static class HuntCommand
             var options = new HuntOptions(spec, context.ForRuns(parse));
             return context.MakeAsync(
                 options.Run, () => DryRun.ShowAsync(options, context, cancel),
-                view => HuntExecutor.ExecuteAsync(options, new SeriesHost(view, cancel)), spec.PlacesLine);
+                view => ExecuteAsync(new SeriesHost(view, cancel)), spec.PlacesLine);
+
+            Task<int> ExecuteAsync(SeriesHost host) => PeakSearch.BeforeAsync(options.Run, host, known =>
+                HuntExecutor.ExecuteAsync(options.Run.Load.Share is null ? options : AtRateOf(known), host));
+
+            HuntOptions AtRateOf(RunRequest known) => new(spec.With(Flags.Rate, known.Load.Shape), known.Context);
         });
     }
 }

@@ -1,0 +1,101 @@
+using Testbed.Judging;
+using Testbed.Reports.Text;
+using Testbed.Results;
+
+namespace Testbed.Reports.Comparisons;
+
+/// <summary>Says how heavy a comparison's load was, and what depends on it.</summary>
+internal static class LoadText
+{
+    /// <summary>The medians of two short stages often differ by less than this factor.</summary>
+    private const double ClearFactor = 1.05;
+
+    /// <summary>Names each side that could not keep up with its rate.</summary>
+    public static IEnumerable<string> Overloads(ComparisonModel model) =>
+        from point in model.Points
+        from round in point.Runs.Where(run => run.Counts).GroupBy(run => run.Run.Round.Name)
+        let behind = round.Select(run => run.Analysis).Where(Overload.IsIn).ToArray()
+        where behind.Length > 0
+        let run = behind[0].Run
+        let name = model.Plan.Sides.Count > 1 ? model.Plan.Sides[point.Side] : run.Manifest.SystemFacts.Title
+        let cell = model.Plan.Axes is [] or [{ Option: "rate" }] ? "" : $" ({CellWords(model, point.Cell)})"
+        select $"{name} did not keep up with {Units.Rate(run.Manifest.OfferedRate)}{cell}: in {behind.Length} of "
+            + $"{Units.Count(round.Count(), "run")}{run.Round.Words} it served {Units.Rate(behind.Average(each => each.Goodput))}.";
+
+    /// <summary>Gives the rate of the table as a share of the lowest peak. Returns null if no peak is known.</summary>
+    public static string? ShareOfPeak(ComparisonModel model)
+    {
+        SweepMetric? peak = KeyRows.Headline(model).FirstOrDefault(row => row.Metric.Round.Load.IsAtPeak);
+        (int Cell, double Rate, double Share)[] loads =
+        [
+            .. from cell in peak is null ? [] : model.Cells
+               let rate = model[cell, 0].Counted.FirstOrDefault()?.Run.Manifest.Load.FixedRate
+               let lowest = model.Sides.Min(side => model.ValueOf(model[cell, side], peak!))
+               where rate / lowest > 0
+               select (cell, rate!.Value, (rate / lowest)!.Value),
+        ];
+        if (loads.Length == 0)
+        {
+            return null;
+        }
+
+        IEnumerable<string> shares = loads.Select(load =>
+            $"{Share(load.Share)} with {CellWords(model, load.Cell)} ({Units.Rate(load.Rate)})");
+        return $"The load, as a share of the {(model.Plan.Sides.Count > 2 ? "slowest" : "slower")} store's peak, was {Units.List(shares)}.";
+
+        static string Share(double share) => share < 0.01 ? "under 1 %" : Units.WholePercent(share);
+    }
+
+    /// <summary>
+    /// Names the rates at which a median latency has another winner than in the table. The table's verdict must be
+    /// significant and all runs at that rate must agree, so that equal sides get no more false alarms.
+    /// </summary>
+    public static IEnumerable<string> Reversals(ComparisonModel model) =>
+        from point in model.Points
+        from row in KeyRows.Headline(model)
+        where row.Metric is { Round.IsMain: true, Latency: { } latency } && latency.Point == LatencyPoint.P50
+        let verdict = point.Outcome(row)?.Verdict
+        where verdict is MetricVerdict.Better or MetricVerdict.Worse
+        let baseline = model[point.Cell, 0]
+        let sides = verdict == MetricVerdict.Better ? (Winner: point, Loser: baseline) : (Winner: baseline, Loser: point)
+        let rates = RatesWon(model.Plan, sides.Loser, sides.Winner, row.Metric.Latency!.Operation).ToArray()
+        where rates.Length > 0
+        select $"The winner changes with the load: with {CellWords(model, point.Cell)}, {model.Plan.Sides[sides.Loser.Side]} "
+            + $"has the lower median {row.Metric.Latency!.Operation} latency at {Units.List(rates.Select(rate => Units.Rate(rate)))}.";
+
+    /// <summary>Says which sides were faster without some of their nodes. Returns null if none was.</summary>
+    public static string? GainsWhileDown(ComparisonModel model)
+    {
+        SweepMetric? healthy = model.Find(RoundMetrics.BestGoodput);
+        SweepMetric? down = model.Find(RoundMetrics.BestGoodputDown);
+        string[] faster =
+        [
+            .. from point in model.Points
+               where point.Runs.Any(run => CpuSharing.IsIn(run.Run))
+               let gain = healthy is null || down is null ? null : model.ValueOf(point, down) / model.ValueOf(point, healthy)
+               let withKills = point.Runs.Where(run => run is { Counts: true, Analysis.Deepest: not null }).ToArray()
+               where gain > CpuSharing.MinGain
+                   || 2 * withKills.Count(run => CpuSharing.GainsWhileDown(run.Analysis)) > withKills.Length
+               select model.Plan.SideOf(point.Runs[0]),
+        ];
+        return faster.Length == 0 ? null : SharedCpuText.Gain(Units.List(faster.Distinct()));
+    }
+
+    private static string CellWords(ComparisonModel model, int cell) =>
+        (model.Plan.VariesOnlyWorkload ? "workload " : "") + ComparisonText.CellName(model.Plan, cell);
+
+    /// <summary>Returns the rates at which one healthy side's median was clearly lower in every run.</summary>
+    private static IEnumerable<double> RatesWon(ComparisonPlan plan, ComparedPoint side, ComparedPoint other, string operation)
+    {
+        return
+            from own in Healthy(side)
+            join theirs in Healthy(other) on own.Load equals theirs.Load
+            let ours = own.Latencies(operation, LatencyPoint.P50).ToArray()
+            let others = theirs.Latencies(operation, LatencyPoint.P50).ToArray()
+            where ours.Length > 1 && others.Length > 1 && ClearFactor * ours.Max() < others.Min()
+            select own.Load.Rate!.Value;
+
+        IEnumerable<LoadPoint> Healthy(ComparedPoint point) =>
+            LoadFigure.CurvesOf(plan, point).Where(curve => curve.NodesDown == 0).SelectMany(curve => curve.Points);
+    }
+}
