@@ -52,15 +52,15 @@ public static class RoundKinds
     public static IReadOnlyList<RoundKind> OfWorkloads { get; } =
     [
         Trial,
-        Compared with { Share = Compared.Share with { Weight = 4 }, Decides = RoundMetrics.ChoosesStore },
+        Compared with { Share = Compared.Share with { Weight = 6 }, Decides = RoundMetrics.ChoosesStore },
         Failovers with
         {
-            Share = Failovers.Share with { Early = 0 }, Faults = RoundFaults.Outages,
+            Share = Failovers.Share with { Weight = 5, Early = 0 }, Faults = RoundFaults.Outages,
             Load = new() { AwaitsWidening = true }, Decides = RoundMetrics.ChoosesStore,
             Metrics = round => [.. RoundMetrics.WithKills(round), .. StateMetrics.Of(round)],
         },
         Peak,
-        new(new("curve", Weight: 3) { Planned = 2, Early = 1 }, " through rising rates")
+        new(new("curve", Weight: 1) { Planned = 3, Early = 1 }, " through rising rates")
         {
             Load = new() { IsCurve = true, AwaitsWidening = true }, IsSliced = false, ToleratesDisturbance = true,
             OptionalTopic = "the rounds through rising rates", Metrics = RoundMetrics.OfCurve,

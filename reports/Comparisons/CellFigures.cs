@@ -181,7 +181,7 @@ internal sealed class CellFigures
             double[] xs = [.. samples[i].Where(double.IsFinite).Select(value => SweepCharts.Place(x, value))];
             marks.Add(new LineMark(xs, [.. xs.Select(_ => (double)-i)], key.Tone)
             {
-                Width = 0, DotRadius = 4, Symbol = key.Symbol, Opacity = 0.7,
+                Width = 0, DotRadius = 4, Symbol = key.Symbol, Opacity = 0.7, Name = key.Label,
             });
             if (Units.Finite(mean) is double known)
             {

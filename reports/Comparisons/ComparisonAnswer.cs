@@ -10,14 +10,10 @@ internal static class ComparisonAnswer
     /// <summary>The limit of the sentences on two sides' wins.</summary>
     public const int MaxWords = 50;
 
-    /// <summary>Further sides that did not keep up are named among the warnings.</summary>
-    public const int MaxOverloads = 2;
-
     /// <param name="first">The first candidate, or null if there is none to compare.</param>
     public static string Of(ComparisonModel model, Contrast? first)
     {
-        string?[] sentences =
-            [.. LoadText.Overloads(model).Take(MaxOverloads), Result(model, first), LoadText.ShareOfPeak(model)];
+        string?[] sentences = [.. LoadText.Overloads(model), Result(model, first), LoadText.ShareOfPeak(model)];
         return string.Join(' ', sentences.OfType<string>());
     }
 

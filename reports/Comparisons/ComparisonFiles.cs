@@ -22,6 +22,11 @@ internal static class ComparisonFiles
         files.Add(Csv("table", ComparisonTable.CsvRows(model)));
         files.AddRange(SavedSweep.WriteRules(model.Plan, directory));
         files.AddRange(NodesDownFigure.Of(model) is { } figure ? [Csv(NodesDownFigure.Name, figure.Rows)] : []);
+        files.AddRange(
+            from chart in CellFigures.Of(model)
+            let points = ChartPoints.Of(chart).ToArray()
+            where points.Length > 0
+            select Csv(chart.Name, points));
         files.AddRange(LoadFigure.Of(model) is { } curves ? [curves.WriteCsv(directory)] : []);
 
         // Rendering PNGs takes about a second per pair, and the HTML pages contain the charts anyway.

@@ -22,7 +22,6 @@ internal static class ComparisonNotes
             .. model.Plan.IsOnePair ? [] : model.Pairs.Select(pair => FailoverSummary.Of(pair)?.Warnings.Trim() ?? ""),
             .. LoadText.Reversals(model),
             .. Crossovers.Of(model),
-            .. LoadText.Overloads(model).Skip(ComparisonAnswer.MaxOverloads),
             .. Missing(model),
             .. ByCell(model, rules => rules.Cautions),
             .. unequal.SelectMany(pair => pair.Comparability.Refusals).Select(why => $"FORCED although {why}."),

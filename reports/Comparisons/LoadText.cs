@@ -8,19 +8,39 @@ namespace Testbed.Reports.Comparisons;
 internal static class LoadText
 {
     /// <summary>The medians of two short stages often differ by less than this factor.</summary>
-    private const double ClearFactor = 1.05;
+    private const double ClearFactor = 1.1;
 
-    /// <summary>Names each side that could not keep up with its rate.</summary>
-    public static IEnumerable<string> Overloads(ComparisonModel model) =>
-        from point in model.Points
-        from round in point.Runs.Where(run => run.Counts).GroupBy(run => run.Run.Round.Name)
-        let behind = round.Select(run => run.Analysis).Where(Overload.IsIn).ToArray()
-        where behind.Length > 0
-        let run = behind[0].Run
-        let name = model.Plan.Sides.Count > 1 ? model.Plan.Sides[point.Side] : run.Manifest.SystemFacts.Title
-        let cell = model.Plan.Axes is [] or [{ Option: "rate" }] ? "" : $" ({CellWords(model, point.Cell)})"
-        select $"{name} did not keep up with {Units.Rate(run.Manifest.OfferedRate)}{cell}: in {behind.Length} of "
-            + $"{Units.Count(round.Count(), "run")}{run.Round.Words} it served {Units.Rate(behind.Average(each => each.Goodput))}.";
+    private const int MaxNamedRates = 3;
+
+    /// <summary>Returns a sentence on each side that could not keep up with a fixed rate, and what to do.</summary>
+    public static IEnumerable<string> Overloads(ComparisonModel model)
+    {
+        ComparedRun[] paced = [.. model.AllRuns.Where(run => run is { Counts: true, Run.Manifest.Load.FixedRate: not null })];
+        foreach (IGrouping<string, ComparedRun> side in paced.GroupBy(model.Plan.SideOf))
+        {
+            ComparedRun[] behind = [.. side.Where(run => Overload.IsIn(run.Analysis))];
+            string[] rates = [.. behind.Select(RateWords).Distinct()];
+            if (rates.Length == 0)
+            {
+                continue;
+            }
+
+            int offered = side.Count(run => rates.Contains(RateWords(run)));
+            int withKills = behind.Count(run => run.Analysis.Faults.Count > 0);
+            string faults = withKills == 0 ? "" : $" ({(withKills == behind.Length ? "all" : withKills)} with faults)";
+            double least = behind.Min(run => (double)run.Analysis.Good / run.Analysis.Attempted);
+            yield return $"{side.Key} did not keep up with {Units.List(rates.Take(MaxNamedRates))} in {behind.Length} of "
+                + $"{Units.Count(offered, "run")}{faults}, and answered as little as {Units.WholePercent(least)}.";
+        }
+
+        if (paced.Any(run => run.Run.Summary.WasOnlyOverloaded()))
+        {
+            yield return "For a load that it can take, lower --rate, or give a share of the peak, such as 50%.";
+        }
+
+        string RateWords(ComparedRun run) => Units.Rate(run.Run.Manifest.OfferedRate)
+            + (model.Plan.Axes is [] or [{ Option: "rate" }] ? "" : $" ({CellWords(model, run.Cell)})");
+    }
 
     /// <summary>Gives the rate of the table as a share of the lowest peak. Returns null if no peak is known.</summary>
     public static string? ShareOfPeak(ComparisonModel model)
@@ -48,7 +68,7 @@ internal static class LoadText
 
     /// <summary>
     /// Names the rates at which a median latency has another winner than in the table. The table's verdict must be
-    /// significant and all runs at that rate must agree, so that equal sides get no more false alarms.
+    /// significant, and all runs at that rate must agree, so that equal sides get no more false alarms.
     /// </summary>
     public static IEnumerable<string> Reversals(ComparisonModel model) =>
         from point in model.Points
@@ -60,8 +80,10 @@ internal static class LoadText
         let sides = verdict == MetricVerdict.Better ? (Winner: point, Loser: baseline) : (Winner: baseline, Loser: point)
         let rates = RatesWon(model.Plan, sides.Loser, sides.Winner, row.Metric.Latency!.Operation).ToArray()
         where rates.Length > 0
+        let runs = point.Runs.Count(run => run is { Counts: true, Run.Round.Load.IsCurve: true })
         select $"The winner changes with the load: with {CellWords(model, point.Cell)}, {model.Plan.Sides[sides.Loser.Side]} "
-            + $"has the lower median {row.Metric.Latency!.Operation} latency at {Units.List(rates.Select(rate => Units.Rate(rate)))}.";
+            + $"has the lower median {row.Metric.Latency!.Operation} latency at {Units.List(rates.Select(rate => Units.Rate(rate)))}"
+            + $" ({Units.Count(runs, "run")}).";
 
     /// <summary>Says which sides were faster without some of their nodes. Returns null if none was.</summary>
     public static string? GainsWhileDown(ComparisonModel model)
@@ -92,7 +114,7 @@ internal static class LoadText
             join theirs in Healthy(other) on own.Load equals theirs.Load
             let ours = own.Latencies(operation, LatencyPoint.P50).ToArray()
             let others = theirs.Latencies(operation, LatencyPoint.P50).ToArray()
-            where ours.Length > 1 && others.Length > 1 && ClearFactor * ours.Max() < others.Min()
+            where ours.Length > 0 && others.Length > 0 && ClearFactor * ours.Max() < others.Min()
             select own.Load.Rate!.Value;
 
         IEnumerable<LoadPoint> Healthy(ComparedPoint point) =>

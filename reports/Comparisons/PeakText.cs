@@ -49,13 +49,15 @@ internal static class PeakText
     {
         string[] limits =
         [
-            .. from point in model.Points.OrderBy(point => point.Side)
+            .. from point in model.Points
                let runs = point.RunsOf(goodput).ToArray()
                where model.Cells.Count() <= MaxNamedCells && runs.Any(run => CpuSharing.SetsGoodput(run.Analysis))
                let rate = GeometricMean.Of(runs.Select(run => CpuSharing.RatePerNodeCpu(run.Analysis)).OfType<double>())
                where rate is not null
                let cell = ComparisonText.CellName(model.Plan, point.Cell)
-               select $"{model.Plan.SideOf(runs[0])} to {SharedCpuText.Roughly(rate.Value)}{(cell.Length > 0 ? $" ({cell})" : "")}",
+               group SharedCpuText.Roughly(rate.Value) + (cell.Length > 0 ? $" ({cell})" : "")
+                   by model.Plan.SideOf(runs[0]) into side
+               select $"{side.Key} to about {string.Join(" or ", side)}",
         ];
         return limits.Length == 0 ? "" : " " + SharedCpuText.Apart(limits);
     }

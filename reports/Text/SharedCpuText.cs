@@ -10,7 +10,7 @@ internal static class SharedCpuText
         string store = run.Run.Manifest.SystemFacts.Title;
         if (CpuSharing.SetsGoodput(run) && CpuSharing.RatePerNodeCpu(run) is double rate)
         {
-            yield return $"The nodes and the client filled the CPUs that they share, which set the goodput. {Apart([$"{store} to {Roughly(rate)}"])}";
+            yield return $"The nodes and the client filled the CPUs that they share, which set the goodput. {Apart([$"{store} to about {Roughly(rate)}"])}";
         }
 
         if (CpuSharing.GainsWhileDown(run))
@@ -29,6 +29,6 @@ internal static class SharedCpuText
     public static string Roughly(double rate)
     {
         double unit = Math.Pow(10, Math.Floor(Math.Log10(rate)) - 1);
-        return "about " + Units.Rate(Math.Round(rate / unit) * unit);
+        return Units.Rate(Math.Round(rate / unit) * unit);
     }
 }

@@ -62,6 +62,18 @@ public sealed partial record LoadPointRow(
     [CsvColumn("nodes_down")] int? NodesDown = null,
     [CsvColumn("kept_up")] bool KeptUp = true);
 
+/// <summary>A row of a figure's own CSV file: one point of one line, with the range of its band.</summary>
+[CsvRecord]
+public sealed partial record ChartPointRow(
+    [CsvColumn("panel")] string Panel,
+    [CsvColumn("series")] string Series,
+    [CsvColumn("x_name")] string XName,
+    [CsvColumn("x")] double? X,
+    [CsvColumn("y_name")] string YName,
+    [CsvColumn("y")] double? Y,
+    [CsvColumn("y_min")] double? YMin,
+    [CsvColumn("y_max")] double? YMax);
+
 /// <summary>A row of <c>table.csv</c>: one side's value in one row of a report's tables.</summary>
 /// <param name="Case">The values of the varied options, unless only the workload varies.</param>
 /// <param name="Ratio">The value relative to the baseline's. Empty for the baseline itself.</param>

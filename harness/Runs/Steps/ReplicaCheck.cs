@@ -107,7 +107,7 @@ internal static class ReplicaCheck
         var all = Enumerable.Range(0, holders).ToList();
         var samples = await Task.WhenAll(all.Select(node => cluster.SampleAsync(node, cancel)));
         var statuses = system.BuiltIn is { ChangesMembers: true }
-            ? await Task.WhenAll(all.Select(node => cluster.StatusAsync(node, cancel))) : [];
+            ? await Task.WhenAll(all.Select(node => SettledStatusAsync(cluster, node, clock, cancel))) : [];
         var leader = NodeStatus.Leader(statuses) is { } leading ? statuses[leading] : null;
 
         var gaps = all.ConvertAll(node => store.Delayed.ContainsKey(node) ? ReplicaGapKind.Delayed
@@ -174,6 +174,12 @@ internal static class ReplicaCheck
             answers.Holdings, held => held.Kind == HoldingKind.Absent ? new Holding(HoldingKind.Elsewhere) : held);
         return answers with { Holdings = holdings };
     };
+
+    /// <summary>Every follower is behind for a moment while the leader readmits a node that has just caught up.</summary>
+    private static async Task<NodeStatus?> SettledStatusAsync(
+        ICluster cluster, int node, RunClock clock, CancellationToken cancel) =>
+        await clock.Time.PollAsync(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500), cancel)
+            .UntilAsync(() => cluster.StatusAsync(node, cancel), status => status is not { IsCaughtUp: false });
 
     private static ReplicaGapKind? GapOf(NodeRow sample, NodeStatus? status, bool? isMember)
     {

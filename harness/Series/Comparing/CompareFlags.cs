@@ -63,7 +63,7 @@ internal static class CompareFlags
 
     public static readonly Flag<long> Budget = new(
         "--budget", Forms.Duration(), "Time limit for the rounds, even if the result is inconclusive.")
-    { Default = 180_000_000_000, DefaultText = "3m; 4m30s for each workload of a list" };
+    { Default = 180_000_000_000, DefaultText = "3m; 4m50s for each workload of a list" };
 
     public static readonly Flag<long> Soak = new(
         "--soak", SoakPlan.Form,

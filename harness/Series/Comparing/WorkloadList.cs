@@ -6,7 +6,7 @@ namespace Testbed.Harness.Series.Comparing;
 internal static class WorkloadList
 {
     /// <summary>The default budget of each workload. Two of them and their report take under ten minutes.</summary>
-    public const long BudgetNanos = 270_000_000_000;
+    public const long BudgetNanos = 290_000_000_000;
 
     /// <summary>The number of whole runs if rounds are not possible: the fewest that give an interval.</summary>
     private const int Repeat = 3;

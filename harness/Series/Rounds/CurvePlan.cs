@@ -22,17 +22,18 @@ internal sealed record CurvePlan(double SlowestPeak, double OwnPeak, int Kills)
     /// <summary>Beyond the knee the generator is late too. Each stage says whether that limited it.</summary>
     private const long MaxLagNanos = 10_000 * Milli;
 
-    private const int OwnSteps = 6;
+    private const int OwnSteps = 5;
 
     /// <summary>The rates that all sides have in common, as shares of the slowest peak.</summary>
-    private static readonly double[] CommonShares = [0.05, 0.25, 0.5];
+    private static readonly double[] CommonShares = [0.05, 0.2, 0.35, 0.5];
 
     public RunSpec AddTo(RunSpec healthy, SystemDescription system)
     {
-        var first = Pass(topShare: 1.3);
+        var first = Pass(topShare: 1.15);
 
         // On shared CPUs, a cluster with dead nodes can be much faster.
-        LoadStage[] stages = Kills == 0 ? first : [.. first, first[0] with { DurationNs = PauseNanos }, .. Pass(topShare: 2)];
+        LoadStage[] second = [first[0] with { DurationNs = PauseNanos }, .. Pass(topShare: 1.6)];
+        LoadStage[] stages = Kills == 0 ? first : [.. first, .. second];
         var shape = new LoadShape.Staged(stages);
         var target = system.Facts.HasLeader ? "replica" : "any";
         var at = DurationText.Format((first.Length * StageNanos) + (PauseNanos / 2));

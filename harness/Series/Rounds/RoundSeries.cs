@@ -76,7 +76,9 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         IReadOnlyList<FinishedRun> runs = [];
 
         // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
-        if (_plan.WhyWhole is null || _plan.Trial.Calibrates)
+        // A search has warmed it up as well, and two clusters of built-in nodes are known to be quiet when idle.
+        var isKnown = _plan is { Peaks: not null, Sides: [{ System.BuiltIn: not null }, { System.BuiltIn: not null }] };
+        if ((_plan.WhyWhole is null && !isKnown) || _plan.Trial.Calibrates)
         {
             runs = await MakeAsync("a trial round, which does not count", _plan.Trial, isRequired: true);
             _trial = [.. runs.Select(run => run.Summary)];
@@ -323,7 +325,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         var meanNanos = _runs.Where(run => run.Kind.IsMain).Average(run => run.Sides[0].Slices?.MeanNs);
         var sentence = $"slices: the sides took turns of {Units.Nanos((long?)meanNanos)} on average.";
         var idle = _trial.Select(run => run.Slices?.IdleCpus).OfType<double>().Select(NoiseText.Cpus).ToList();
-        return idle.Count < _trial.Count ? sentence
+        return idle.Count < _plan.Sides.Count ? sentence
             : $"{sentence} Idle nodes use {string.Join(" and ", idle)} CPUs, which is included in their CPU time.";
     }
 }

@@ -47,14 +47,16 @@ internal static class SearchedRun
     /// </summary>
     public static IReadOnlyList<Threshold> LimitsOf(RunRequest options, StoreFacts? found = null)
     {
-        var isDegraded = PlannedPhases.Of(options.CompileFaults(found), 0, options.Load.DurationNanos)
-            .Any(phase => phase.Name == PhaseNames.Degraded);
+        var load = options.Load;
+        var phases = PlannedPhases.Of(options.CompileFaults(found), load.WarmupNanos, load.DurationNanos);
+
+        // A fault in the warm-up leaves no steady phase.
+        string[] judged = [.. phases.Select(phase => phase.Name).Intersect([PhaseNames.Steady, PhaseNames.Degraded])];
         return
         [
             .. options.Thresholds.All.SelectMany(threshold =>
-                isDegraded && threshold.Metric.HasPhases && !threshold.NamesPhase
-                    ? [In(threshold, PhaseNames.Steady), In(threshold,
-                        PhaseNames.Degraded)] : (Threshold[])[threshold]),
+                judged.Contains(PhaseNames.Degraded) && threshold.Metric.HasPhases && !threshold.NamesPhase
+                    ? judged.Select(phase => In(threshold, phase)) : [threshold]),
         ];
     }
 
