@@ -194,7 +194,7 @@ internal sealed class LoadFigure
             IEnumerable<double?> latencies =
                 from metric in metrics from point in points select point.Latency(metric.Latency!.Operation, metric.Latency.Point);
             Axis y = AxisScales.Log("latency (log scale)", latencies.OfType<double>(), Units.LatencyTick);
-            y = WithSpaceForLabels(y) with { Reading = Reading.Latency };
+            y = WithSpaceForLabels(y);
             Mark[] rate = TableRates.GetValueOrDefault(workload) is double own && own < x.Max
                 ? [new LineMark([own, own], [y.Min, y.Max], Tone.Muted) { Width = 3, Opacity = 0.3 }] : [];
             Panel[] row =

@@ -65,7 +65,7 @@ internal sealed class FakeRuns : IDisposable
         {
             RunId = directory.RunId, Seed = options.Seed, FaultPlan = options.CompileFaults().ToJson(),
             Round = options.Context.Round.Name,
-            OfferedRate = options.Context.Round.Load.IsAtPeak ? null : run.Manifest.OfferedRate,
+            OfferedRate = !options.Load.Shape.IsPaced ? null : run.Manifest.OfferedRate,
         });
         directory.Write(summary with { RunId = $"{Made.Count}", VerdictReason = string.Join(", ", kinds) });
         var faults = options.Faults.Request.IsEmpty ? [] : Faults;
