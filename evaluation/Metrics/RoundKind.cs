@@ -104,7 +104,7 @@ public sealed record RoundKind(RoundShare Share, string Words = "")
 
     public bool HasKills => Faults != RoundFaults.None;
 
-    /// <summary>True if the round is made for its stall, so that a primary stays down until it has a successor.</summary>
+    /// <summary>True if the round is made for its stall, and so waits for a killed primary's successor.</summary>
     public bool MeasuresFailover => Faults is RoundFaults.Failovers or RoundFaults.Outages;
 
     /// <summary>The checks that only this kind measures, or null if there are none.</summary>

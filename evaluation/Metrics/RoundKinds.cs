@@ -60,9 +60,9 @@ public static class RoundKinds
             Metrics = round => [.. RoundMetrics.WithKills(round), .. StateMetrics.Of(round)],
         },
         Peak,
-        new(new("curve", Weight: 1) { Planned = 3, Early = 1 }, " through rising rates")
+        new(new("curve", Weight: 1) { Planned = 3, Required = 1, Early = 1 }, " through rising rates")
         {
-            Load = new() { IsCurve = true, AwaitsWidening = true }, IsSliced = false, ToleratesDisturbance = true,
+            Load = new() { IsCurve = true, AwaitsWidening = true }, IsSliced = false,
             OptionalTopic = "the rounds through rising rates", Metrics = RoundMetrics.OfCurve,
         },
         Soak,

@@ -69,7 +69,8 @@ internal static class StateMetrics
                 ? node.FirstOrDefault(row => row.TNs >= span.EndNs) : node.LastOrDefault(row => row.TNs < span.EndNs)),
         ];
 
-        NodeRow?[] running = state == OutageState.NodesDown ? Array.FindAll(samples, row => row?.State != NodeRow.Down) : samples;
+        NodeRow?[] running = state == OutageState.NodesDown
+            ? Array.FindAll(samples, row => row?.State != NodeRow.Down) : samples;
         bool isKnown = running.Length > 0 && running.All(row => row?.StoreTotalBytes is not null);
         return isKnown && run.Summary.Bytes.LogicalBytes is > 0 and long logical
             ? (double?)running.Sum(row => row!.StoreTotalBytes) / logical : null;

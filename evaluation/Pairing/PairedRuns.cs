@@ -204,7 +204,8 @@ internal sealed class PairedRuns
             return own;
         }
 
-        double? scale = GeometricMean.Of(all.Select(metric.Value).OfType<double>()) / GeometricMean.Of(own.OfType<double>());
+        double? pooled = GeometricMean.Of(all.Select(metric.Value).OfType<double>());
+        double? scale = pooled / GeometricMean.Of(own.OfType<double>());
         return Array.ConvertAll(own, value => value * (Units.Finite(scale) ?? 1));
     }
 

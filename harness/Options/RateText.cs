@@ -14,6 +14,7 @@ internal static partial class RateText
     private const int MaxStages = 20;
     private const long ShortestStageNanos = 100_000_000;
     private const long LongestStageNanos = 24 * 3_600_000_000_000;
+    private const NumberStyles ShareStyle = NumberStyles.AllowDecimalPoint | NumberStyles.AllowTrailingWhite;
     private const string Example = "\"1000 for 20s then 8000 for 10s\" or 1000..8000";
 
     public static LoadShape Read(string text)
@@ -66,7 +67,7 @@ internal static partial class RateText
 
     private static PeakShare Share(string text) =>
         text.Trim() is [.. var number, '%']
-        && double.TryParse(number.TrimEnd(), NumberStyles.AllowDecimalPoint, CultureInfo.InvariantCulture, out var percent)
+        && double.TryParse(number, ShareStyle, CultureInfo.InvariantCulture, out var percent)
         && percent is >= 1 and <= 200
             ? new PeakShare(percent)
             : throw Forms.Wrong(text, "is not a share of the peak; expected one value from 1% to 200%, without stages");

@@ -143,7 +143,8 @@ public sealed record MetricOutcome(
     {
         get
         {
-            double reach = PlatformMath.Exp((Change with { IsJudgedOnce = true }).Reach(PairedComparison.IntervalEvidence));
+            PairedChange once = Change with { IsJudgedOnce = true };
+            double reach = PlatformMath.Exp(once.Reach(PairedComparison.IntervalEvidence));
             return Ratio is double ratio && Pairs >= PairedComparison.MinPairs && double.IsFinite(reach)
                 ? new Interval(ratio / reach, ratio * reach) : null;
         }

@@ -54,13 +54,16 @@ internal static class ComparisonTable
         let values = point.Values(row)
 
         // A pooled value is not the mean of the runs' values, so their interval is not its own.
-        let interval = GeometricMean.Of(values) / estimate is > 0.999 and < 1.001 ? GeometricMean.IntervalOf(values) : null
+        let isMean = GeometricMean.Of(values) / estimate is > 0.999 and < 1.001
+        let interval = isMean ? GeometricMean.IntervalOf(values) : null
         let plan = model.Plan
+        let cell = ComparisonText.CellName(plan, point.Cell)
         select new TableCsvRow(
-            row.Key, row.Label, point.Runs[0].Run.Manifest.Workload,
-            plan.VariesOnlyWorkload ? "" : ComparisonText.CellName(plan, point.Cell), plan.SideOf(point.Runs[0]),
+            row.Key, row.Label, plan.VariesOnlyWorkload ? cell : point.Runs[0].Run.Manifest.Workload,
+            plan.VariesOnlyWorkload ? "" : cell, plan.SideOf(point.Runs[0]),
             Units.Finite(estimate), interval?.Low, interval?.High, outcome?.Ratio, outcome?.PlainInterval?.Low,
-            outcome?.PlainInterval?.High, outcome?.Pairs, outcome is null ? null : ComparisonText.Word(outcome.Verdict));
+            outcome?.PlainInterval?.High, outcome?.Pairs,
+            outcome is null ? null : ComparisonText.Word(outcome.Verdict));
 
     /// <summary>Returns true if a terminal has no space for all columns, so that a mark replaces the verdict.</summary>
     public static bool IsCrowded(ComparisonPlan plan) => plan.Sides.Count > 2 || plan.HasSizes;

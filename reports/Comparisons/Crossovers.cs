@@ -17,10 +17,11 @@ internal static class Crossovers
         where sentence is not null
         select sentence;
 
-    private static IEnumerable<string?> Decided(ComparisonModel model, SweepMetric row, IEnumerable<ComparedPoint> line) =>
+    private static IEnumerable<string?> Decided(
+        ComparisonModel model, SweepMetric row, IEnumerable<ComparedPoint> line) =>
         Changes(line, point => point.Outcome(row)?.Verdict).Select(change => Sentence(model, row, change) + ".");
 
-    /// <summary>Returns the only change of the winner among value sizes that ran too seldom for verdicts, or null.</summary>
+    /// <summary>Returns the only change of the winner among sizes with too few runs for verdicts, or null.</summary>
     private static string? Apparent(ComparisonModel model, SweepMetric row, IEnumerable<ComparedPoint> line)
     {
         if (model.Plan.Axes is not [{ Sizes.Count: > 0 }, ..] || row.Metric.IsTail || row.Key == Metrics.NodeCpu)
@@ -40,7 +41,8 @@ internal static class Crossovers
         _ => null,
     };
 
-    private static IEnumerable<Change> Changes(IEnumerable<ComparedPoint> line, Func<ComparedPoint, MetricVerdict?> verdictOf)
+    private static IEnumerable<Change> Changes(
+        IEnumerable<ComparedPoint> line, Func<ComparedPoint, MetricVerdict?> verdictOf)
     {
         ComparedPoint[] won = [.. line.Where(point => verdictOf(point) is MetricVerdict.Better or MetricVerdict.Worse)];
         return

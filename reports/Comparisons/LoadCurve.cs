@@ -25,7 +25,7 @@ internal sealed record LoadCurve(string Label, string Workload, int? NodesDown, 
         from stage in CurveStage.Of(run.Run)
         group (Rate: stage.Row.PlannedPerSecond, Sample: LoadSample.Of(run, stage.Row)) by stage.NodesDown into curve
         let points = curve.GroupBy(each => each.Rate, each => each.Sample).OrderBy(same => same.Key)
-            .Select(same => new LoadPoint(new OfferedLoad(same.Key, null), [.. same.Select(each => each.Run)], [.. same]))
+            .Select(same => new LoadPoint(new(same.Key, null), [.. same.Select(each => each.Run)], [.. same]))
         select new LoadCurve(label, workload, curve.Key, UpToKnee([.. points]));
 
     private static LoadPoint[] PointsOf(IEnumerable<RunAnalysis> runs) =>
@@ -60,8 +60,8 @@ internal sealed record LoadSample(RunAnalysis Run, double Goodput, bool KeptUp, 
 {
     public static LoadSample Of(RunAnalysis run) => new(run, run.Goodput, !Overload.IsIn(run),
     [
-        .. run.Total.Select(each =>
-            new SampleLatency(each.Operation, each.LatencyMeanUs, LatencyPoint.P50.Of(each), LatencyPoint.P99.Of(each))),
+        .. run.Total.Select(each => new SampleLatency(
+            each.Operation, each.LatencyMeanUs, LatencyPoint.P50.Of(each), LatencyPoint.P99.Of(each))),
     ]);
 
     /// <summary>A stage tells only reads from writes, so each gets the name of its most frequent operation.</summary>

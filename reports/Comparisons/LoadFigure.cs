@@ -39,8 +39,8 @@ internal sealed class LoadFigure
         from point in curve.Points
         where point.Latency(operation, LatencyPoint.P50) is not null
         select new LoadPointRow(
-            curve.Label, point.Runs[0].Run.Manifest.Workload, operation, point.Load.Clients, point.Load.Rate,
-            point.Counted.Count(), point.Goodput, point.MeanLatency(operation),
+            curve.Label, IsOfStages ? curve.Workload : point.Runs[0].Run.Manifest.Workload, operation,
+            point.Load.Clients, point.Load.Rate, point.Counted.Count(), point.Goodput, point.MeanLatency(operation),
             Units.Finite(point.Latency(operation, LatencyPoint.P50)),
             Units.Finite(point.Latency(operation, LatencyPoint.P99)), point.IsClientLimited, curve.NodesDown,
             point.KeptUp);
@@ -192,7 +192,9 @@ internal sealed class LoadFigure
             Axis x = AxisScales.Linear("goodput per second", 0, 1.08 * most, wanted: 3);
             x = x with { Ticks = [.. x.Ticks.Select(tick => tick with { Label = Thousands(tick.Position) })] };
             IEnumerable<double?> latencies =
-                from metric in metrics from point in points select point.Latency(metric.Latency!.Operation, metric.Latency.Point);
+                from metric in metrics
+                from point in points
+                select point.Latency(metric.Latency!.Operation, metric.Latency.Point);
             Axis y = AxisScales.Log("latency (log scale)", latencies.OfType<double>(), Units.LatencyTick);
             y = WithSpaceForLabels(y);
             Mark[] rate = TableRates.GetValueOrDefault(workload) is double own && own < x.Max
@@ -272,7 +274,8 @@ internal sealed class LoadFigure
         LegendEntry[] legend = [.. curves.Select(curve => KeyOf(curve.Label))];
 
         // The panels are read side by side, so all get a log axis if one needs it.
-        bool isLog = LatenciesOf(curves).Any(metric => ValueAxis(metric, curves, prefersLog: false).Reading != Reading.Plain);
+        bool isLog = LatenciesOf(curves)
+            .Any(metric => ValueAxis(metric, curves, prefersLog: false).Reading != Reading.Plain);
         foreach ((int place, Metric metric) in LatenciesOf(curves).Index())
         {
             Axis y = ValueAxis(metric, curves, isLog);
@@ -317,7 +320,8 @@ internal sealed class LoadFigure
 
                 ys.Add(SweepCharts.Place(y, micros));
                 names.Add(new TextMark(xs[^1], ys[^1], name, tone, Anchor.Above));
-                double[] runs = [.. point.Latencies(latency.Operation, latency.Point).Select(each => SweepCharts.Place(y, each))];
+                IEnumerable<double> samples = point.Latencies(latency.Operation, latency.Point);
+                double[] runs = [.. samples.Select(each => SweepCharts.Place(y, each))];
                 if (runs.Length > 1 && !IsOfStages)
                 {
                     lines.Add(new LineMark([xs[^1], xs[^1]], [runs.Min(), runs.Max()], tone)

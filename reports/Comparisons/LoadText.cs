@@ -15,7 +15,8 @@ internal static class LoadText
     /// <summary>Returns a sentence on each side that could not keep up with a fixed rate, and what to do.</summary>
     public static IEnumerable<string> Overloads(ComparisonModel model)
     {
-        ComparedRun[] paced = [.. model.AllRuns.Where(run => run is { Counts: true, Run.Manifest.Load.FixedRate: not null })];
+        ComparedRun[] paced =
+            [.. model.AllRuns.Where(run => run is { Counts: true, Run.Manifest.Load.FixedRate: not null })];
         foreach (IGrouping<string, ComparedRun> side in paced.GroupBy(model.Plan.SideOf))
         {
             ComparedRun[] behind = [.. side.Where(run => Overload.IsIn(run.Analysis))];
@@ -77,7 +78,8 @@ internal static class LoadText
         let verdict = point.Outcome(row)?.Verdict
         where verdict is MetricVerdict.Better or MetricVerdict.Worse
         let baseline = model[point.Cell, 0]
-        let sides = verdict == MetricVerdict.Better ? (Winner: point, Loser: baseline) : (Winner: baseline, Loser: point)
+        let sides = verdict == MetricVerdict.Better
+            ? (Winner: point, Loser: baseline) : (Winner: baseline, Loser: point)
         let rates = RatesWon(model.Plan, sides.Loser, sides.Winner, row.Metric.Latency!.Operation).ToArray()
         where rates.Length > 0
         let runs = point.Runs.Count(run => run is { Counts: true, Run.Round.Load.IsCurve: true })
@@ -94,7 +96,8 @@ internal static class LoadText
         [
             .. from point in model.Points
                where point.Runs.Any(run => CpuSharing.IsIn(run.Run))
-               let gain = healthy is null || down is null ? null : model.ValueOf(point, down) / model.ValueOf(point, healthy)
+               let gain = healthy is null || down is null ? null
+                   : model.ValueOf(point, down) / model.ValueOf(point, healthy)
                let withKills = point.Runs.Where(run => run is { Counts: true, Analysis.Deepest: not null }).ToArray()
                where gain > CpuSharing.MinGain
                    || 2 * withKills.Count(run => CpuSharing.GainsWhileDown(run.Analysis)) > withKills.Length
@@ -107,7 +110,8 @@ internal static class LoadText
         (model.Plan.VariesOnlyWorkload ? "workload " : "") + ComparisonText.CellName(model.Plan, cell);
 
     /// <summary>Returns the rates at which one healthy side's median was clearly lower in every run.</summary>
-    private static IEnumerable<double> RatesWon(ComparisonPlan plan, ComparedPoint side, ComparedPoint other, string operation)
+    private static IEnumerable<double> RatesWon(
+        ComparisonPlan plan, ComparedPoint side, ComparedPoint other, string operation)
     {
         return
             from own in Healthy(side)

@@ -41,8 +41,11 @@ internal static class PeakText
         run.Round.Load is { IsAtPeak: true } or { IsCurve: true }
             ? run.Summary with { Instrument = null, PoolWait = null } : run.Summary;
 
-    private static string Clients(IEnumerable<RunAnalysis> runs) => string.Join(" or ",
-        runs.Select(run => OfferedLoad.Of(run.Run.Manifest).Clients).OfType<int>().Distinct().Order().Select(count => Units.Count(count)));
+    private static string Clients(IEnumerable<RunAnalysis> runs)
+    {
+        IEnumerable<int> counts = runs.Select(run => OfferedLoad.Of(run.Run.Manifest).Clients).OfType<int>();
+        return string.Join(" or ", counts.Distinct().Order().Select(count => Units.Count(count)));
+    }
 
     /// <summary>Says what would limit the sides on separate machines, if shared CPUs limit them here.</summary>
     private static string Apart(ComparisonModel model, Metric goodput)

@@ -60,9 +60,10 @@ internal sealed class PrintSvg
         {
             double left = right - ReportFont.Width(entry.Label, 12);
             Text(entry.Label, left, y, "start", Tone.Muted);
+            bool isDashed = entry.Shape == LegendShape.Dashed;
             Line(entry.Shape == LegendShape.Dot
                 ? new([left - 14], [y - 4], entry.Tone) { DotRadius = 4, Symbol = entry.Symbol }
-                : new([left - 26, left - 6], [y - 4, y - 4], entry.Tone) { Dashed = entry.Shape == LegendShape.Dashed });
+                : new([left - 26, left - 6], [y - 4, y - 4], entry.Tone) { Dashed = isDashed });
             right = left - 40;
         }
     }
@@ -132,8 +133,8 @@ internal sealed class PrintSvg
         {
             if (line.Symbol != Symbol.Circle)
             {
-                IEnumerable<string> corners = Symbols.Corners(line.Symbol, line.DotRadius).Select(corner => string.Create(
-                    CultureInfo.InvariantCulture, $"{line.Xs[i] + corner.X:0.##},{line.Ys[i] + corner.Y:0.##}"));
+                IEnumerable<string> corners = Symbols.Corners(line.Symbol, line.DotRadius).Select(at => string.Create(
+                    CultureInfo.InvariantCulture, $"{line.Xs[i] + at.X:0.##},{line.Ys[i] + at.Y:0.##}"));
                 Add("polygon", ("points", string.Join(' ', corners)), ("fill", colour));
                 continue;
             }

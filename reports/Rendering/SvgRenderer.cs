@@ -25,6 +25,13 @@ internal sealed class SvgRenderer
     public static string Render(Chart chart)
     {
         SvgRenderer renderer = new(chart);
+        if (chart is { IsForPrint: true, Columns: > 2, Panels: [{ Legend.Count: > 0 } first, ..] })
+        {
+            // The legend of all panels does not fit above a narrow one.
+            renderer.Legend(first);
+            chart = chart with { Panels = [first with { Legend = [] }, .. chart.Panels.Skip(1)] };
+        }
+
         renderer.html.Append(chart.Columns > 2 ? "<div class=\"panels\" style=\"grid-template-columns:"
                 + $"repeat(auto-fit,minmax(max(220px,{100 / (chart.Columns + 1)}%),1fr))\">"
             : chart.Columns > 1 ? "<div class=\"panels two\">" : "<div class=\"panels\">");
@@ -96,6 +103,7 @@ internal sealed class SvgRenderer
     private static string Room(Panel panel) => panel.LeftPadding switch
     {
         _ when panel.Side.Count > 0 => " rows",
+        > 230 => " longer",
         > 120 => " long",
         > 80 => " names",
         _ => "",

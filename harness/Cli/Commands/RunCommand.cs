@@ -5,7 +5,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores.Redaction;
 
 namespace Testbed.Harness.Cli.Commands;

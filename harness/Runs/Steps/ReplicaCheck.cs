@@ -175,7 +175,7 @@ internal static class ReplicaCheck
         return answers with { Holdings = holdings };
     };
 
-    /// <summary>Every follower is behind for a moment while the leader readmits a node that has just caught up.</summary>
+    /// <summary>Every follower is behind for a moment while the leader readmits a node that has caught up.</summary>
     private static async Task<NodeStatus?> SettledStatusAsync(
         ICluster cluster, int node, RunClock clock, CancellationToken cancel) =>
         await clock.Time.PollAsync(TimeSpan.FromMilliseconds(20), TimeSpan.FromMilliseconds(500), cancel)

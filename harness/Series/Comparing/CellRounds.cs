@@ -12,11 +12,6 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Runs the rounds of one comparison: the only one, or that of one workload in a list.</summary>
 internal sealed class CellRounds
 {
-    /// <summary>
-    /// If the kills do not come first, a pair for every row takes as long as this many rounds of them.
-    /// </summary>
-    private const int KillRoundsPerPair = 3;
-
     /// <summary>The default load of a series that measures the peak.</summary>
     private static readonly PeakShare UsualShare = new(50);
 
@@ -128,7 +123,7 @@ internal sealed class CellRounds
             _realTime.After(kind, _runs);
             if (kind.MeasuresFailover && _rounds.CountOf(kind) == 1 && _cell == 0)
             {
-                AdviseOnBudget(begun, (_series.Elapsed - begun) * (kind.Share.Early > 0 ? 1 : KillRoundsPerPair));
+                AdviseOnBudget(begun, _series.Elapsed - begun);
             }
         }
     }

@@ -3,7 +3,7 @@ using Testbed.Faults;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Judging;
 using Testbed.Reports;
 using Testbed.Reports.Comparisons;
@@ -116,7 +116,8 @@ internal static class CompareExecutor
                 return PeakSearch.Fail(failed, series.View);
             }
 
-            cells.Add(new CellRounds(options, cells.Count, searches && failed is null ? peaks : null, rules, series, reserved));
+            var known = searches && failed is null ? peaks : null;
+            cells.Add(new CellRounds(options, cells.Count, known, rules, series, reserved));
             if (failed is not null)
             {
                 cells[^1].OmitPeak(failed);

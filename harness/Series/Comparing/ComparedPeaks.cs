@@ -3,7 +3,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 
 namespace Testbed.Harness.Series.Comparing;
 
@@ -13,13 +13,15 @@ namespace Testbed.Harness.Series.Comparing;
 /// </summary>
 internal sealed class ComparedPeaks(CompareOptions options, RunSeries series)
 {
-    /// <summary>The peaks by the arguments of their search, so that cells which differ only in the rate share one.</summary>
+    /// <summary>The peaks by the arguments of their search, so that cells with other rates share one.</summary>
     private readonly Dictionary<string, FoundPeak> _found = [];
+
+    private readonly HashSet<string> _stores = [];
 
     /// <summary>The run that ended the last search without a peak, or null if none has.</summary>
     public FinishedRun? Failed { get; private set; }
 
-    /// <summary>Searches for the peaks that the rates of a cell depend on. Returns false if one was not found.</summary>
+    /// <summary>Finds the peaks that the rates of a cell depend on. Returns false if one was not found.</summary>
     public async Task<bool> FindAsync(int cell)
     {
         foreach (var (place, side) in ComparedWith(cell))
@@ -30,7 +32,8 @@ internal sealed class ComparedPeaks(CompareOptions options, RunSeries series)
                 continue;
             }
 
-            var (peak, last) = await PeakSearch.FindAsync(run, options.Plan!.NameOf(place, side), series);
+            var name = options.Plan!.NameOf(place, side);
+            var (peak, last) = await PeakSearch.FindAsync(run, name, series, isCold: _stores.Add(run.System.Name));
             if (peak is null)
             {
                 Failed = last;
@@ -44,7 +47,8 @@ internal sealed class ComparedPeaks(CompareOptions options, RunSeries series)
     }
 
     /// <summary>Returns the peak of each side in a cell, once they are found.</summary>
-    public IReadOnlyList<FoundPeak> Of(int cell) => [.. options.Cells[cell].Select((_, side) => _found[KeyOf(cell, side)])];
+    public IReadOnlyList<FoundPeak> Of(int cell) =>
+        [.. options.Cells[cell].Select((_, side) => _found[KeyOf(cell, side)])];
 
     /// <summary>Returns the method's sentence on the search.</summary>
     public string Describe(int cell)
@@ -64,9 +68,10 @@ internal sealed class ComparedPeaks(CompareOptions options, RunSeries series)
             return run;
         }
 
-        var slowest = ComparedWith(cell).Select(each => _found[KeyOf(each.Cell, each.Side)]).MinBy(peak => peak.Goodput)!;
-        var known = PeakSearch.AtShare(run, share, slowest);
-        return known.With(known.Spec.Derive(LoadSettings.MayOverloadFlag, true));
+        var peaks = ComparedWith(cell).Select(each => _found[KeyOf(each.Cell, each.Side)]);
+        var slowest = peaks.MinBy(peak => peak.Goodput)!;
+        var spec = PeakSearch.AtShare(run, share, slowest).Spec.Derive(LoadSettings.MayOverloadFlag, true);
+        return run.With(run.Load.IsMaxLagChosen ? spec : spec.With(Flags.MaxLag, ComparedKills.MaxLagNanos));
     }
 
     private IEnumerable<(int Cell, int Side)> ComparedWith(int cell) =>

@@ -3,7 +3,7 @@ using Testbed.Harness.Machine;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
 using Testbed.Operations;

@@ -23,9 +23,9 @@ internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole,
 
     /// <summary>
     /// After a long outage, or under a heavy load, the backlog briefly delays the generator. Discarding such
-    /// rounds would drop the slowest failovers.
+    /// rounds would drop the worst results.
     /// </summary>
-    private const long MaxLagNanos = 200_000_000;
+    public const long MaxLagNanos = 200_000_000;
 
     /// <summary>The rounds that spare the leader. They come late, because the failover matters most.</summary>
     private static readonly int[] FollowerRounds = [4, 8, 10];
@@ -63,8 +63,8 @@ internal sealed record ComparedKills(RoundKind Kind, int Sides, string KillRole,
             waves = KillWaves.Shortest(faults.Request.Kill);
         }
 
-        // Only the built-in stores are known to fail over within moments, and only under a light load.
-        if ((system.BuiltIn is null || load.MayOverload) && !load.IsMaxLagChosen)
+        // Only the built-in stores are known to fail over within moments.
+        if (system.BuiltIn is null && !load.IsMaxLagChosen)
         {
             healthy = healthy.With(Flags.MaxLag, MaxLagNanos);
         }

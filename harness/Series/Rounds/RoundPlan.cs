@@ -4,7 +4,6 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Series.Searching;
 using Testbed.Harness.Stores;
 using Testbed.Judging;
 using Testbed.Operations;

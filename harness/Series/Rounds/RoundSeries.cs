@@ -206,7 +206,10 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         {
             var latest = KillWaves.LongestFailoverNanos(runs);
             _longestFailoverNanos = Math.Max(_longestFailoverNanos, latest ?? 0);
-            _plan = _plan with { FailoverNanos = latest is null ? null : _longestFailoverNanos };
+
+            // A comparison's schedule waits for a late successor, so one unknown failover need not lengthen it.
+            var otherwise = kind.MeasuresFailover ? _plan.FailoverNanos : null;
+            _plan = _plan with { FailoverNanos = latest is null ? otherwise : _longestFailoverNanos };
         }
 
         if (share is { IsMain: true, Done: SeriesJudge.MinGateRounds })

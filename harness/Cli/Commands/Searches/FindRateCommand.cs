@@ -2,6 +2,7 @@ using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Cli.Sources;
 using Testbed.Harness.Options;
 using Testbed.Harness.Series;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Series.Searching;
 
 namespace Testbed.Harness.Cli.Commands.Searches;

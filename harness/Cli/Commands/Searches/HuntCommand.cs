@@ -4,7 +4,7 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Hunting;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
 

@@ -20,7 +20,7 @@ public sealed class LoadedReportTests : IDisposable
 
     private static readonly IReadOnlyList<FaultRow> Kill = new FakeRun { Seconds = 2, Kills = 1 }.Build().Faults;
 
-    private readonly FakeRuns _runs = new() { Faults = Kill, Samples = run => run.Nodes };
+    private readonly FakeRuns _runs = new() { Faults = Kill };
     private readonly CliRun _cli = new();
     private Func<RunRequest, CauseKind[]> _causes = _ => [];
 
@@ -41,8 +41,8 @@ public sealed class LoadedReportTests : IDisposable
 
         var loaded = _runs.Made.Where(run => run.Context.Round.Name is "main" or "kill" or "soak").ToList();
         Assert.All(loaded, run => Assert.InRange(run.Load.Shape.FixedRate!.Value, 4_900, 5_100));
-        Assert.All(loaded.Where(run => run.Context.Round.HasKills).SelectMany(run => run.CompileFaults().Faults), kill =>
-            Assert.Equal(2_300_000_000, kill.HealAtNanos - kill.AtNanos));
+        var kills = loaded.SelectMany(run => run.CompileFaults().Faults);
+        Assert.Equal(2_300_000_000, kills.Select(kill => kill.HealAtNanos - kill.AtNanos).Distinct().Single());
         Assert.Matches(@"as a share of the slower store's peak, was (49|50|51) % with workload a \([45],\d00/s\) and", Output);
         Assert.Matches(@"The winner changes with the load: with workload a, ECC has the lower median read latency at \d00/s", Output);
         Assert.Contains("With nodes down, Raft and ECC ran faster", Output, StringComparison.Ordinal);
@@ -83,7 +83,7 @@ public sealed class LoadedReportTests : IDisposable
         await CompareAsync("--workload a,b --kill 2 --budget 12m");
 
         var table = Read<TableCsvRow>("table").Where(row => row.Label == "Raft").DistinctBy(row => row.Metric)
-            .ToDictionary(row => row.Metric, row => row.Estimate!.Value);
+            .ToDictionary(row => row.Metric, row => row.Estimate ?? double.PositiveInfinity);
         Assert.Equal(380 * 2.9, table["before_kills_read_latency_p99_us"], 3);
         Assert.Equal(380 * 2.9 * 1.5, table["nodes_down_read_latency_p99_us"], 3);
         Assert.Equal(380 * 2.9 * 1.9, table["rebuilding_read_latency_p99_us"], 3);
@@ -91,6 +91,23 @@ public sealed class LoadedReportTests : IDisposable
         var ofSweep = Read<SweepCsvRow>("sweep").ToDictionary(row => (row.Metric, row.Run), row => row.Measured);
         Assert.All(Read<ComparisonRow>(Path.Combine("a", "compare")), row =>
             Assert.Equal(ofSweep[(row.Metric, row.BaselineRun)], row.Baseline));
+    }
+
+    [Fact]
+    public async Task A_store_without_a_primary_has_one_stall_from_all_rounds()
+    {
+        await CompareAsync("--workload a,b --kill 2 --budget 12m");
+
+        var samples = Read<SweepCsvRow>("sweep")
+            .Where(row => row is { Metric: "leader_stall_us" or "follower_stall_us", Label: "ECC", FirstValue: "a" })
+            .ToList();
+        var shown = Read<TableCsvRow>("table")
+            .Where(row => row is { Metric: "leader_stall_us" or "follower_stall_us", Label: "ECC", Workload: "a" })
+            .ToList();
+        var pooled = Math.Exp(samples.Average(row => Math.Log(row.Measured!.Value)));
+        Assert.Distinct(samples.Select(row => row.Measured));
+        Assert.Equal(2, shown.Count);
+        Assert.All(shown, row => Assert.Equal(pooled, row.Estimate!.Value, 3));
     }
 
     [Fact]
@@ -159,6 +176,14 @@ public sealed class LoadedReportTests : IDisposable
         }
     }
 
+    /// <summary>The kill hits n1, which leads if the round asks for the primary.</summary>
+    private string RoleOf(NodeRow row)
+    {
+        var run = _runs.Made[^1];
+        var leader = run.CompileFaults().Faults.Any(kill => kill.Target.Word == "primary") ? "n1" : "n2";
+        return run.System.Name == "ecc" || row.State == NodeRow.Down ? "" : row.Node == leader ? "leader" : "replica";
+    }
+
     private IReadOnlyList<T> Read<T>(string name) => CsvRows.Read<T>(Path.Combine(DirectoryPath, name + ".csv"));
 
     private async Task<int> CompareAsync(string options)
@@ -168,10 +193,12 @@ public sealed class LoadedReportTests : IDisposable
             Seconds = 2, Kills = run.Faults.Request.IsEmpty ? 0 : 1, Strategy = run.System.Name,
             Slowness = run.System.Name == "ecc" ? 2 : 1, Rate = run.Load.Shape.FixedRate ?? PeakOf(run),
         };
+        _runs.Samples = run => [.. run.Nodes.Select(row => row with { Role = RoleOf(row) })];
         _runs.Change = summary => summary with
         {
             Stages = _runs.Made[^1].Context.Round.Load.IsCurve ? [.. StagesOf(_runs.Made[^1])] : null,
             Slices = _runs.Made[^1].Context.Slices is null ? null : new SliceMetrics(40, 50_000_000, 0),
+            Faults = [.. summary.Faults.Select(kill => kill with { WriteStallNs = _runs.Made.Count * 1_000_000L })],
             Operations = summary.WasOnlyOverloaded()
                 ? [.. summary.Operations.Select(each => each with { Shed = each.Ok })] : summary.Operations,
         };

@@ -1,9 +1,10 @@
+using Testbed.Harness;
 using Testbed.Harness.Machine.Usage;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Comparing;
-using Testbed.Harness.Series.Searching;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Results;
 using Testbed.Tests.Unit.Cli;
 using Testbed.Tests.Unit.Reports;
@@ -43,9 +44,9 @@ public sealed class PeakSearchTests : IDisposable
         Assert.Contains("1% to 200%", Assert.Throws<FormatException>(() => RateText.Read(text)).Message, StringComparison.Ordinal);
 
     [Theory]
-    [InlineData(40_000, 43_000, 90_000, new[] { 256, 1_024 }, 20_000)]
-    [InlineData(40_000, 60_000, 50_000, new[] { 256, 1_024, 4_096 }, 30_000)]
-    [InlineData(20_000, 40_000, 80_000, new[] { 256, 1_024, 4_096 }, 40_000)]
+    [InlineData(40_000, 43_000, 90_000, new[] { 256, 1_024, 256 }, 20_000)]
+    [InlineData(40_000, 60_000, 50_000, new[] { 256, 1_024, 4_096, 1_024 }, 30_000)]
+    [InlineData(20_000, 40_000, 80_000, new[] { 256, 1_024, 4_096, 4_096 }, 40_000)]
     public async Task The_clients_rise_until_they_gain_little_and_the_run_keeps_everything_but_its_rate(
         int few, int more, int most, int[] tried, double rate)
     {
@@ -63,11 +64,21 @@ public sealed class PeakSearchTests : IDisposable
     }
 
     [Fact]
+    public async Task One_fast_moment_of_the_machine_does_not_set_the_rate()
+    {
+        Peak(_ => _runs.Made.Count == 2 ? 80_000 : 40_000);
+
+        var (run, _) = await ResolveAsync("--rate", "50%");
+
+        Assert.Equal(20_000, run.Load.Shape.FixedRate);
+    }
+
+    [Fact]
     public async Task Chosen_clients_are_the_only_ones_tried()
     {
         await ResolveAsync("--rate", "50%", "--clients", "16");
 
-        Assert.Equal(16, Assert.Single(_runs.Made).Load.Clients);
+        Assert.Equal([16, 16], _runs.Made.Select(run => run.Load.Clients));
     }
 
     [Theory]
@@ -97,9 +108,9 @@ public sealed class PeakSearchTests : IDisposable
     }
 
     [Theory]
-    [InlineData("--systems raft,ecc --rate 50% --budget 1m", 4, new[] { 20_000.0 })]
-    [InlineData("--systems raft,ecc --vary rate=25%,75%,500", 4, new[] { 500.0, 10_000, 30_000 })]
-    [InlineData("--systems raft --vary nodes=3,5 --rate 50%", 4, new[] { 40_000.0 })]
+    [InlineData("--systems raft,ecc --rate 50% --budget 1m", 6, new[] { 20_000.0 })]
+    [InlineData("--systems raft,ecc --vary rate=30%,75%,500", 6, new[] { 500.0, 12_000, 30_000 })]
+    [InlineData("--systems raft --vary nodes=3,5 --rate 50%", 6, new[] { 40_000.0 })]
     public async Task Compared_runs_get_a_share_of_the_slowest_peak_and_each_setup_is_searched_once(
         string options, int searches, double[] rates)
     {

@@ -42,11 +42,11 @@ public sealed class WorkloadListTests : IDisposable
         {
             Assert.InRange(runs.Count(), 34, 36);
             Assert.Equal(
-                ["kill", "main", "saturation", "saturation_soak", "soak", "trial"],
+                ["curve", "kill", "main", "saturation", "saturation_soak", "search", "soak"],
                 runs.Select(run => run.Context.Round.Name).Distinct().Order());
             var victims = runs.Where(run => run is { Context.Round.Name: "kill", System.Name: "raft" })
                 .Select(run => run.CompileFaults().Faults[1].Target.Word);
-            Assert.Equal(["primary", "primary", "replica", "primary", "replica"], victims.Take(5));
+            Assert.Equal(["primary", "primary", "replica", "primary"], victims.Take(4));
         });
         Assert.All(_runs.Made.Where(run => run.Context.Round.Name == "saturation"), run =>
             Assert.Equal((false, 256), (run.Load.Shape.IsPaced, run.Load.Clients)));
@@ -60,7 +60,7 @@ public sealed class WorkloadListTests : IDisposable
         var answer = Regex.Replace(_runs.Output.Split("\n\n")[0], @"\s+", " ");
         Assert.StartsWith("ECC is better in stored bytes (3.0x). Raft is better in ", answer, StringComparison.Ordinal);
         Assert.Contains("median insert latency (2.0x)", answer, StringComparison.Ordinal);
-        Assert.InRange(answer.Split(' ').Length, 1, ComparisonAnswer.MaxWords);
+        Assert.InRange(answer.Split(" The load")[0].Split(' ').Length, 1, ComparisonAnswer.MaxWords);
         Assert.Matches(@"(?m)^updates p50 .* 2\.00x .* worse$", _runs.Output);
         Assert.Matches(@"(?m)^inserts p50 .* 2\.00x .* worse$", _runs.Output);
         Assert.DoesNotMatch("(?m)^goodput", _runs.Output);
@@ -103,7 +103,8 @@ public sealed class WorkloadListTests : IDisposable
 
     [Theory]
     [InlineData("saturation", ExitCodes.Ok, "the rounds at saturation ended early")]
-    [InlineData("trial", ExitCodes.Void, "no usable run for Raft, workload a; ECC, workload a")]
+    [InlineData("search", ExitCodes.Ok, "no peak was found")]
+    [InlineData("curve", ExitCodes.Ok, "the rounds through rising rates ended early")]
     [InlineData("main", ExitCodes.Void, "no usable run for Raft, workload a; ECC, workload a")]
     public async Task A_workload_whose_round_fails_is_named_and_the_others_go_on(string kind, int exitCode, string words)
     {
@@ -208,7 +209,7 @@ public sealed class WorkloadListTests : IDisposable
         await CompareAsync("--workload", "a,d", "--duration", "10m", "--budget", "20m");
 
         var peaks = _runs.Made.Where(run => run.Context.Round.Load.IsAtPeak).Select(run => run.Load.DurationNanos);
-        Assert.Equal([700_000_000, 6_000_000_000], peaks.Distinct().Order());
+        Assert.Equal([700_000_000, 1_000_000_000, 3_000_000_000], peaks.Distinct().Order());
     }
 
     [Theory]

@@ -160,7 +160,7 @@ public sealed class CompareRunsTests : IDisposable
     }
 
     [Fact]
-    public void Keys_without_a_prefix_in_the_file_describe_the_runs_with_kills()
+    public void Keys_without_a_prefix_in_the_file_describe_the_runs_without_kills_as_in_the_report()
     {
         static RunData[] Side(int seed)
         {
@@ -170,8 +170,7 @@ public sealed class CompareRunsTests : IDisposable
 
         ComparisonRow[] rows = [.. ComparisonFiles.Rows(Model(Side(0), Side(10)))];
 
-        Assert.Equal(90, rows.Single(row => row.Metric == "cpu_us_per_op").Baseline);
-        Assert.Equal(60, rows.Single(row => row.Metric == "healthy_cpu_us_per_op").Baseline);
+        Assert.Equal(60, rows.Single(row => row.Metric == "cpu_us_per_op").Baseline);
         Assert.Distinct(rows.Select(row => (row.Metric, row.Pair)));
     }
 

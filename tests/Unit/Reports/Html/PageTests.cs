@@ -234,7 +234,7 @@ public sealed class PageTests : IDisposable
     }
 
     [Fact]
-    public void A_comparison_gives_five_pictures_the_table_three_times_and_one_page()
+    public void A_comparison_gives_five_pictures_their_points_its_tables_and_one_page()
     {
         RunData raft = WithWholeSpectra(new FakeRun(5) { Seconds = 6, Strategy = "raft" }.Build());
         RunData ecc = WithWholeSpectra(new FakeRun(6) { Seconds = 6, Slowness = 1.2 }.Build());
@@ -243,8 +243,9 @@ public sealed class PageTests : IDisposable
             ComparisonReport.Write([raft], [ecc], directory, false, painter: new PngRenderer());
 
         Assert.Equal(
-            ["compare-bytes.png", "compare-costs.png", "compare-latency.png", "compare-ratios.png",
-                "compare-timeline.png", "compare.csv", "compare.md", "compare.txt", "index.html"],
+            ["compare-bytes.png", "compare-costs.csv", "compare-costs.png", "compare-latency.csv", "compare-latency.png",
+                "compare-ratios.png", "compare-timeline.csv", "compare-timeline.png", "compare.csv", "compare.md",
+                "compare.txt", "index.html", "table.csv"],
             result.Files.Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
         Wording.HoldLine(result.Text, "too few runs");
         Wording.HoldLine(result.Text, "a verdict on timings needs");

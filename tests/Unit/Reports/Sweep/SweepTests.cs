@@ -28,7 +28,7 @@ public sealed class SweepTests : IDisposable
 
         Assert.False(result.Refused);
         Assert.Equal(
-            ["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep-ratios.png", "sweep.csv", "sweep.md", "sweep.txt"],
+            ["index.html", "sweep-bytes.png", "sweep-cost.png", "sweep-ratios.png", "sweep.csv", "sweep.md", "sweep.txt", "table.csv"],
             Directory.GetFiles(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));
         Assert.Equal(["128B", "16KiB", "1KiB"],
             Directory.GetDirectories(directory).Select(f => Path.GetFileName(f)).Order(StringComparer.Ordinal));

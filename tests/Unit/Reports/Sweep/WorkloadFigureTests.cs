@@ -105,7 +105,7 @@ public sealed class WorkloadFigureTests
     }
 
     [Fact]
-    public void A_sweep_writes_one_table_and_the_figures_of_each_workload_into_its_own_directory()
+    public void A_sweep_writes_the_figures_of_each_workload_and_their_points_into_its_own_directory()
     {
         using ScratchDirectory directory = new();
         ComparisonModel model = Model(1, (_, side, _) => Killed(side, hitsPrimary: true));
@@ -113,9 +113,8 @@ public sealed class WorkloadFigureTests
 
         ComparisonReport.Write(Plan, runs, directory.FullPath, new ComparisonRules(), new PngRenderer());
 
-        Assert.Single(Directory.GetFiles(directory.FullPath, "*.csv"));
         Assert.Equal(
-            ["workload-_.__b_-costs.png", "workload-_.__b_-timeline.png"],
+            ["workload-_.__b_-costs.csv", "workload-_.__b_-costs.png", "workload-_.__b_-timeline.csv", "workload-_.__b_-timeline.png"],
             Directory.GetFiles(directory.FullPath, "workload-*").Select(Path.GetFileName).Order(StringComparer.Ordinal));
     }
 

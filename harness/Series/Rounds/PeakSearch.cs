@@ -5,16 +5,15 @@ using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
-using Testbed.Harness.Series.Rounds;
 using Testbed.Results;
 using Testbed.Workloads;
 
-namespace Testbed.Harness.Series.Searching;
+namespace Testbed.Harness.Series.Rounds;
 
 /// <summary>The outcome of a search.</summary>
 /// <param name="Peak">Null if the search failed.</param>
-/// <param name="Last">The last run, which says why a search failed.</param>
-internal sealed record SearchedPeak(FoundPeak? Peak, FinishedRun Last);
+/// <param name="Run">The run that gave the peak, or that says why there is none.</param>
+internal sealed record SearchedPeak(FoundPeak? Peak, FinishedRun Run);
 
 /// <summary>Finds a store's peak throughput in short runs in real time, with ever more clients.</summary>
 internal static class PeakSearch
@@ -29,29 +28,47 @@ internal static class PeakSearch
     private const int Factor = 4;
     private const long MeasuredNanos = 1_000_000_000;
 
+    /// <summary>The warm-up in which the harness's own code for a store gets compiled for speed.</summary>
+    private const long ColdNanos = 3_000_000_000;
+
     /// <param name="name">The name of the run's store in progress lines.</param>
-    public static async Task<SearchedPeak> FindAsync(RunRequest run, string name, RunSeries series)
+    /// <param name="isCold">False if this process has already saturated a store of that kind.</param>
+    public static async Task<SearchedPeak> FindAsync(RunRequest run, string name, RunSeries series, bool isCold = true)
     {
-        FoundPeak? best = null;
-        for (var clients = run.Load.AreClientsChosen ? run.Load.Clients : FirstClients; ; clients *= Factor)
+        var clients = run.Load.AreClientsChosen ? run.Load.Clients : FirstClients;
+        var best = await TryAsync(clients, isCold ? ColdNanos : 0);
+        while (best.Peak is { } peak && !run.Load.AreClientsChosen && peak.Clients < LastClients)
         {
-            var trial = At(run, clients).KeptIn(Path.Combine(series.DirectoryPath, "peak"));
-            var label = $"searching for the peak of {name}, with {Units.Count(clients, "client")}";
-            var step = new SeriesStep(label, _ => series.Host.MakeInOrderAsync(trial));
-            var last = (await series.MakeAsync(step)).Run;
-            if (last.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted)
+            // A store that fails with more clients has shown its peak with fewer.
+            var more = await TryAsync(peak.Clients * Factor, warmupNanos: 0);
+            if (!IsFinal(more) && !(more.Peak?.Goodput > MinGain * peak.Goodput))
             {
-                return new SearchedPeak(Peak: null, last);
+                break;
             }
 
-            // A store that fails with more clients has shown its peak with fewer.
+            best = more;
+        }
+
+        if (best.Peak is not { } found)
+        {
+            return best;
+        }
+
+        // The best of several short runs may have met a fast moment of the machine. Too low a rate does less harm.
+        var again = await TryAsync(found.Clients, warmupNanos: 0);
+        return IsFinal(again) || again.Peak?.Goodput < found.Goodput ? again : best;
+
+        static bool IsFinal(SearchedPeak step) =>
+            step.Run.Summary.ExitCode is ExitCodes.Invalid or ExitCodes.Interrupted;
+
+        async Task<SearchedPeak> TryAsync(int count, long warmupNanos)
+        {
+            var trial = At(run, count).KeptIn(Path.Combine(series.DirectoryPath, "peak"));
+            trial = trial.With(trial.Spec.With(Flags.Warmup, Math.Max(trial.Load.WarmupNanos, warmupNanos)));
+            var label = $"searching for the peak of {name}, with {Units.Count(count, "client")}";
+            var last = (await series.MakeAsync(new SeriesStep(label, _ => series.Host.MakeInOrderAsync(trial)))).Run;
             var goodput = last.Summary.HasUsableMetrics() ? GoodputOf(last.Summary) : 0;
-            var hasGained = goodput > MinGain * (best?.Goodput ?? 0);
-            best = hasGained ? new FoundPeak(goodput, clients) : best;
-            if (!hasGained || run.Load.AreClientsChosen || clients == LastClients)
-            {
-                return new SearchedPeak(best, last);
-            }
+            return new SearchedPeak(goodput > 0 ? new FoundPeak(goodput, count) : null, last);
         }
     }
 
@@ -111,7 +128,8 @@ internal static class PeakSearch
             .With(Flags.Warmup, run.Load.IsWarmupChosen ? run.Load.WarmupNanos : RoundPlan.WarmupOf([run]));
 
         // Clients that the user has not chosen share the connections that a running store can spare.
-        spec = run.Place.Kind == ClusterKind.Attach ? spec.Derive(Flags.Clients, clients) : spec.With(Flags.Clients, clients);
+        spec = run.Place.Kind == ClusterKind.Attach
+            ? spec.Derive(Flags.Clients, clients) : spec.With(Flags.Clients, clients);
         var context = run.Context with { Round = RoundKinds.Search, QuietNanos = RoundPlan.QuietNanos, Argv = null };
         return new RunRequest(spec, context).WithoutReport();
     }
