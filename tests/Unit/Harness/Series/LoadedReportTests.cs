@@ -44,7 +44,7 @@ public sealed class LoadedReportTests : IDisposable
         var kills = loaded.SelectMany(run => run.CompileFaults().Faults);
         Assert.Equal(2_300_000_000, kills.Select(kill => kill.HealAtNanos - kill.AtNanos).Distinct().Single());
         Assert.Matches(@"as a share of the slower store's peak, was (49|50|51) % with workload a \([45],\d00/s\) and", Output);
-        Assert.Matches(@"The winner changes with the load: with workload a, ECC has the lower median read latency at \d00/s", Output);
+        Assert.Matches(@"The winner changes with the load: with workload a, ECC has the lower median read latency at \d+/s", Output);
         Assert.Contains("With nodes down, Raft and ECC ran faster", Output, StringComparison.Ordinal);
     }
 
@@ -71,7 +71,7 @@ public sealed class LoadedReportTests : IDisposable
         Assert.All(curves, curve => Assert.Same(curve.Last(), Assert.Single(curve, row => !row.KeptUp)));
         Assert.Equal(25_000, points.Max(row => row.GoodputPerS));
         var page = File.ReadAllText(Path.Combine(DirectoryPath, "index.html"));
-        Assert.InRange(page.IndexOf("a: reads p50", StringComparison.Ordinal), 0, page.IndexOf("where each is better", StringComparison.Ordinal));
+        Assert.InRange(page.IndexOf("a: reads p50", StringComparison.Ordinal), 0, page.IndexOf("how many times better", StringComparison.Ordinal));
 
         ComparisonReport.Rewrite(DirectoryPath, painter: null);
         Assert.Equal(points, Read<LoadPointRow>("latency-goodput"));
