@@ -29,7 +29,7 @@ internal static class LoadText
             int offered = side.Count(run => rates.Contains(RateWords(run)));
             int withKills = behind.Count(run => run.Analysis.Faults.Count > 0);
             string faults = withKills == 0 ? "" : $" ({(withKills == behind.Length ? "all" : withKills)} with faults)";
-            double least = behind.Min(run => (double)run.Analysis.Good / run.Analysis.Attempted);
+            double least = behind.Min(run => Overload.AnsweredShare(run.Analysis))!.Value;
             yield return $"{side.Key} did not keep up with {Units.List(rates.Take(MaxNamedRates))} in {behind.Length} of "
                 + $"{Units.Count(offered, "run")}{faults}, and answered as little as {Units.WholePercent(least)}.";
         }

@@ -1,6 +1,5 @@
 using Testbed.Evaluation;
 using Testbed.Faults;
-using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series.Rounds;
@@ -180,6 +179,7 @@ internal sealed record CompareOptions
     public RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides, Plan.Kinds)
     {
         HasFailRules = FailOn.Count > 0,
+        HasMainInRealTime = cell.Any(run => run.Load.MayOverload) && !Run.Spec.Has(CompareFlags.Soak),
         Soak = SoakNanos == 0 ? null
             : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
         WarmupNanos = RoundPlan.WarmupOf(cell),

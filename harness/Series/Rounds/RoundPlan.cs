@@ -4,9 +4,7 @@ using Testbed.Harness.Clusters.Processes;
 using Testbed.Harness.Options;
 using Testbed.Harness.Options.Parts;
 using Testbed.Harness.Planning;
-using Testbed.Harness.Stores;
 using Testbed.Judging;
-using Testbed.Operations;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Series.Rounds;
@@ -53,6 +51,12 @@ internal sealed record RoundPlan(
 
     /// <summary>The kinds whose slices real time has contradicted. They run whole, for as long as a soak.</summary>
     public IReadOnlyList<RoundKind> Contradicted { get; init; } = [];
+
+    /// <summary>
+    /// True if the main rounds are short, but not sliced. Under a heavy load, the other side's turn would let a store
+    /// work off its backlog.
+    /// </summary>
+    public bool HasMainInRealTime { get; init; }
 
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
@@ -147,7 +151,7 @@ internal sealed record RoundPlan(
 
     public RoundShare ShareOf(RoundKind kind) => kind.MeasuresFailover ? Kills!.Share : kind.Share;
 
-    public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind);
+    public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind) && !(kind.IsMain && HasMainInRealTime);
 
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>

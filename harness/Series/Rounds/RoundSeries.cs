@@ -78,7 +78,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
         // An unsliced comparison skips the trial: its runs warm up the harness, and its clusters may be slow to start.
         // A search has warmed it up as well, and two clusters of built-in nodes are known to be quiet when idle.
         var isKnown = _plan is { Peaks: not null, Sides: [{ System.BuiltIn: not null }, { System.BuiltIn: not null }] };
-        if ((_plan.WhyWhole is null && !isKnown) || _plan.Trial.Calibrates)
+        if ((_plan.Kinds.Any(_plan.IsSliced) && !isKnown) || _plan.Trial.Calibrates)
         {
             runs = await MakeAsync("a trial round, which does not count", _plan.Trial, isRequired: true);
             _trial = [.. runs.Select(run => run.Summary)];
@@ -325,6 +325,11 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private string Slices()
     {
+        if (_plan.HasMainInRealTime)
+        {
+            return "the rounds at a share of the peak run in real time, since a busy store would work off its backlog between slices.";
+        }
+
         var meanNanos = _runs.Where(run => run.Kind.IsMain).Average(run => run.Sides[0].Slices?.MeanNs);
         var sentence = $"slices: the sides took turns of {Units.Nanos((long?)meanNanos)} on average.";
         var idle = _trial.Select(run => run.Slices?.IdleCpus).OfType<double>().Select(NoiseText.Cpus).ToList();

@@ -39,7 +39,8 @@ public sealed class LoadedReportTests : IDisposable
     {
         await CompareAsync("--workload a,b --kill 2 --budget 12m");
 
-        var loaded = _runs.Made.Where(run => run.Context.Round.Name is "main" or "kill" or "soak").ToList();
+        var loaded = _runs.Made.Where(run => run.Context.Round.Name is "main" or "kill").ToList();
+        Assert.All(loaded, run => Assert.Null(run.Context.Slices));
         Assert.All(loaded, run => Assert.InRange(run.Load.Shape.FixedRate!.Value, 4_900, 5_100));
         var kills = loaded.SelectMany(run => run.CompileFaults().Faults);
         Assert.Equal(2_300_000_000, kills.Select(kill => kill.HealAtNanos - kill.AtNanos).Distinct().Single());

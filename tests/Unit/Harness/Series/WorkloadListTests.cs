@@ -42,7 +42,7 @@ public sealed class WorkloadListTests : IDisposable
         {
             Assert.InRange(runs.Count(), 34, 36);
             Assert.Equal(
-                ["curve", "kill", "main", "saturation", "saturation_soak", "search", "soak"],
+                ["curve", "kill", "main", "saturation", "saturation_soak", "search"],
                 runs.Select(run => run.Context.Round.Name).Distinct().Order());
             var victims = runs.Where(run => run is { Context.Round.Name: "kill", System.Name: "raft" })
                 .Select(run => run.CompileFaults().Faults[1].Target.Word);
@@ -182,7 +182,7 @@ public sealed class WorkloadListTests : IDisposable
     {
         _slicedPeak = 2;
 
-        await CompareAsync("--workload", "a,d", "--budget", "20m");
+        await CompareAsync("--workload", "a,d", "--budget", "20m", "--rate", "2000");
 
         Assert.Contains("caution: ECC has a goodput of", _runs.Output, StringComparison.Ordinal);
         Assert.All(Rows.Where(row => row is { Metric: "saturated_goodput_per_s", Label: "ECC" }), row =>
