@@ -32,7 +32,7 @@ internal static class CpuSharing
     /// <summary>Returns true if busy, shared CPUs served the load better while nodes were down.</summary>
     public static bool GainsWhileDown(RunAnalysis run)
     {
-        if (!IsIn(run.Run) || !(BusyShare(run) >= 0.5) || run.Deepest is null)
+        if (!IsIn(run.Run) || !(BusyShare(run) >= 0.5) || run.Deepest is null || run.Run.Manifest.Load.HasStages)
         {
             return false;
         }

@@ -164,7 +164,7 @@ internal sealed class CellFigures
                 .Where(metric => points.Any(point => point.Values(metric).Length > 0)),
         ];
         return Figure("costs", "costs", [.. metrics.Select(Cost)], Math.Min(MaxColumns, metrics.Length),
-            "Each dot is one run, and each bar their geometric mean.");
+            "Each dot is one run, and each bar the mean that the table gives.");
     }
 
     private Panel Cost(SweepMetric metric)
@@ -223,6 +223,10 @@ internal sealed class CellFigures
         bool isUnique = words.Count(word => word.Equals(words[cell], StringComparison.OrdinalIgnoreCase)) == 1;
         string file = $"workload-{words[cell]}{(isUnique ? "" : $"+{cell}")}-{name}";
         string conditions = Conditions.Of(model.Plan, [.. model.AllRuns.Where(run => run.Cell == cell)]);
+
+        // A figure for print shows only the legend of its first panel.
+        LegendEntry[] legend = [.. panels.SelectMany(panel => panel.Legend)];
+        panels = [.. panels.Select((panel, i) => panel with { Legend = i == 0 ? legend : [] })];
         return new Chart(file, $"Workload {ComparisonText.CellName(model.Plan, cell)}: {title}", conditions + ".", panels, columns)
         {
             IsForPrint = true, IsWide = true, Note = method,

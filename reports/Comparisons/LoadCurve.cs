@@ -39,9 +39,13 @@ internal sealed record LoadCurve(string Label, string Workload, int? NodesDown, 
     private static bool IsUsable(RunAnalysis run) =>
         run.Run.Summary is { Complete: true } summary && (summary.Verdict.Counts() || summary.WasOnlyOverloaded());
 
-    /// <summary>After the first rate of a lasting overload, the stages only show the backlog of those before.</summary>
-    private static LoadPoint[] UpToKnee(List<LoadPoint> points) =>
-        [.. points.Take(points.FindLastIndex(point => point.KeptUp) + 2)];
+    /// <summary>Ends a curve at its first lasting overload, or at its highest goodput if that comes later.</summary>
+    private static LoadPoint[] UpToKnee(List<LoadPoint> points)
+    {
+        int overloaded = points.FindLastIndex(point => point.KeptUp) + 1;
+        int best = points.IndexOf(points.MaxBy(point => point.Goodput)!);
+        return [.. points.Take(Math.Max(overloaded, best) + 1)];
+    }
 }
 
 /// <summary>The rate of an open loop, or the number of clients of a closed loop. The other one is null.</summary>

@@ -227,7 +227,7 @@ internal sealed class LoadFigure
         if (Points.Any(point => point.Load.Rate is not null))
         {
             yield return IsOfStages
-                ? "Each point is a fixed rate, and its latencies are those of the answered operations. The grey bar is the rate of the table."
+                ? "Each point is a fixed rate for under a second, and its latencies are those of the answered operations. The grey bar is the rate of the table."
                 : "Rates are the offered load.";
         }
 

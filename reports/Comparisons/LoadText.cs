@@ -92,18 +92,33 @@ internal static class LoadText
     {
         SweepMetric? healthy = model.Find(RoundMetrics.BestGoodput);
         SweepMetric? down = model.Find(RoundMetrics.BestGoodputDown);
-        string[] faster =
+        string[] inGoodput = Sides(point =>
+            (healthy is not null && down is not null
+                && model.ValueOf(point, down) > CpuSharing.MinGain * model.ValueOf(point, healthy))
+            || GainsInMostRuns(point, isPaced: false));
+        string[] inLatency = Sides(point => GainsInMostRuns(point, isPaced: true));
+        return inGoodput.Length + inLatency.Length == 0 ? null : SharedCpuText.Gain(inGoodput, inLatency);
+
+        string[] Sides(Func<ComparedPoint, bool> gains) =>
         [
             .. from point in model.Points
-               where point.Runs.Any(run => CpuSharing.IsIn(run.Run))
-               let gain = healthy is null || down is null ? null
-                   : model.ValueOf(point, down) / model.ValueOf(point, healthy)
-               let withKills = point.Runs.Where(run => run is { Counts: true, Analysis.Deepest: not null }).ToArray()
-               where gain > CpuSharing.MinGain
-                   || 2 * withKills.Count(run => CpuSharing.GainsWhileDown(run.Analysis)) > withKills.Length
-               select model.Plan.SideOf(point.Runs[0]),
+               where point.Runs.Any(run => CpuSharing.IsIn(run.Run)) && gains(point)
+               group ComparisonText.CellName(model.Plan, point.Cell) by model.Plan.SideOf(point.Runs[0]) into side
+               let isEverywhere = side.Count() == model.Cells.Count() || !model.Plan.VariesOnlyWorkload
+               select side.Key + (isEverywhere ? "" : $" ({string.Join(", ", side)})"),
         ];
-        return faster.Length == 0 ? null : SharedCpuText.Gain(Units.List(faster.Distinct()));
+
+        static bool GainsInMostRuns(ComparedPoint point, bool isPaced)
+        {
+            RunAnalysis[] runs =
+            [
+                .. from run in point.Runs
+                   where run is { Counts: true, Analysis.Deepest: not null }
+                   where run.Run.Manifest.Load is { HasStages: false } load && load.IsPaced == isPaced
+                   select run.Analysis,
+            ];
+            return 2 * runs.Count(CpuSharing.GainsWhileDown) > runs.Length;
+        }
     }
 
     private static string CellWords(ComparisonModel model, int cell) =>

@@ -15,12 +15,19 @@ internal static class SharedCpuText
 
         if (CpuSharing.GainsWhileDown(run))
         {
-            yield return Gain(store);
+            yield return Gain(run.Run.Manifest.Load.IsPaced ? [] : [store], run.Run.Manifest.Load.IsPaced ? [store] : []);
         }
     }
 
-    public static string Gain(string stores) =>
-        $"With nodes down, {stores} ran faster, probably because dead nodes free the shared CPUs; {Remedy}.";
+    /// <param name="inGoodput">The stores that served more with nodes down.</param>
+    /// <param name="inLatency">The stores that answered sooner at a fixed rate.</param>
+    public static string Gain(string[] inGoodput, string[] inLatency)
+    {
+        (string[] Stores, string Gain)[] gains = [(inGoodput, "a higher goodput"), (inLatency, "a lower median latency")];
+        IEnumerable<string> clauses =
+            gains.Where(each => each.Stores.Length > 0).Select(each => $"{Units.List(each.Stores)} had {each.Gain}");
+        return $"With nodes down, {string.Join(", and ", clauses)}, probably because dead nodes free the shared CPUs; {Remedy}.";
+    }
 
     /// <param name="limits">Phrases such as "Raft to about 90,000/s".</param>
     public static string Apart(IEnumerable<string> limits) =>

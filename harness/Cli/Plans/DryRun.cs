@@ -2,6 +2,7 @@ using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Clusters;
 using Testbed.Harness.Machine.Usage;
+using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Series;
 using Testbed.Harness.Series.Comparing;
@@ -10,6 +11,7 @@ using Testbed.Harness.Series.Hunting;
 using Testbed.Harness.Series.Searching;
 using Testbed.Reports;
 using Testbed.Reports.Hunts;
+using Testbed.Workloads;
 
 namespace Testbed.Harness.Cli.Plans;
 
@@ -128,7 +130,7 @@ internal static class DryRun
 
         var records = SeriesRecords.Plan([.. options.Cells.SelectMany(cell => cell)]).Select(line => ("runs", line));
         (string, string)[] search = options.Rounds.Any(plan => plan.NeedsPeaks)
-            ? [("runs", "first a search for each side's peak; the default rate is half of the slowest, and some rounds go beyond it")]
+            ? [("runs", "a search for each side's peak comes first, and one more kind of round passes through rising rates beyond it")]
             : [];
         Write(context, [.. search, ("runs", count), .. records, directory, ("takes", PlanText.Time(seconds))]);
         if (options.Rounds.Count > 0 && BudgetAdvice.BeforeStart(options.Rounds, options.BudgetNanos) is { } advice)
@@ -150,7 +152,11 @@ internal static class DryRun
 
     /// <summary>Returns the first run of each compared configuration, for every sweep cell or kind of round.</summary>
     private static IEnumerable<RunRequest> FirstRuns(CompareOptions options) => options.Rounds.Count > 0
-        ? from plan in options.Rounds from kind in plan.Kinds from side in plan.Sides select plan.Shape(side, kind, 0)
+        ? from plan in options.Rounds
+          from kind in plan.Kinds
+          from side in plan.Sides
+          let spec = plan.UsualShare is { } share ? side.Spec.With<LoadShape>(Flags.Rate, share) : side.Spec
+          select plan.Shape(side.With(spec), kind, 0)
         : options.Cells.SelectMany(cell => cell);
 
     /// <summary>Checks whether the cluster could start, and reports a failure as a real run would.</summary>

@@ -1,6 +1,5 @@
 using Testbed.Evaluation;
 using Testbed.Harness.Machine.Usage;
-using Testbed.Harness.Options;
 using Testbed.Harness.Planning;
 using Testbed.Harness.Runs;
 using Testbed.Harness.Series.Rounds;
@@ -12,9 +11,6 @@ namespace Testbed.Harness.Series.Comparing;
 /// <summary>Runs the rounds of one comparison: the only one, or that of one workload in a list.</summary>
 internal sealed class CellRounds
 {
-    /// <summary>The default load of a series that measures the peak.</summary>
-    private static readonly PeakShare UsualShare = new(50);
-
     private readonly CompareOptions _options;
     private readonly int _cell;
     private readonly ComparisonRules _rules;
@@ -35,7 +31,7 @@ internal sealed class CellRounds
         _series = series;
         _rules = rules;
         var asked = options.Rounds[cell];
-        var usual = asked.NeedsPeaks && asked.Sides.All(IsRateFree) ? UsualShare : null;
+        var usual = asked.UsualShare;
         var plan = options.RoundsOf([.. asked.Sides.Select(AtShare)]) with { Peaks = peaks?.Of(cell) };
         _rounds = new RoundSeries(
             plan, (side, round) => AtShare(options.RunOf(cell, side, plan.Sides[side].Seed + (ulong)round)), series)
@@ -49,10 +45,14 @@ internal sealed class CellRounds
             _rounds.NoteChange(peaks.Describe(cell));
         }
 
-        RunRequest AtShare(RunRequest run) => peaks?.AtShare(run, cell, usual) ?? run;
+        // Without rounds at the peak, the report cannot tell the share.
+        if (peaks is not null && !asked.NeedsPeaks && asked.Sides[0].Load.Share is { } share)
+        {
+            var lowest = PeakSearch.Describe(peaks.Of(cell).MinBy(peak => peak.Goodput)!);
+            _cautions.Add($"The load was {Units.Three(share.Percent)} % of the lowest peak that a short search found, about {lowest}.");
+        }
 
-        // A threshold was written for the rate that its runs have always had.
-        static bool IsRateFree(RunRequest run) => run is { Load.IsRateChosen: false, Thresholds.IsEmpty: true };
+        RunRequest AtShare(RunRequest run) => peaks?.AtShare(run, cell, usual) ?? run;
     }
 
     public IReadOnlyList<ComparedRun> Runs => _runs;

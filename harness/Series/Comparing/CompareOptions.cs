@@ -179,7 +179,7 @@ internal sealed record CompareOptions
     public RoundPlan RoundsOf(IReadOnlyList<RunRequest> cell) => new(cell, Plan!.Sides, Plan.Kinds)
     {
         HasFailRules = FailOn.Count > 0,
-        HasMainInRealTime = cell.Any(run => run.Load.MayOverload) && !Run.Spec.Has(CompareFlags.Soak),
+        IsInRealTime = cell.Any(run => run.Load.MayOverload) && !Run.Spec.Has(CompareFlags.Soak),
         Soak = SoakNanos == 0 ? null
             : new SoakPlan(SoakNanos) { Recovers = FailOn.Any(rule => rule.Metric == GateChecks.Recovery) },
         WarmupNanos = RoundPlan.WarmupOf(cell),

@@ -123,7 +123,7 @@ internal static class PeakSearch
     {
         var spec = run.Spec
             .Without([.. Flags.Schedule, .. Flags.OfSingleRun, .. Flags.In(Flags.OfThresholds)])
-            .Without(Flags.FailoverWait, Flags.Arrival, LoadSettings.OperationCountFlag)
+            .Without(Flags.FailoverWait, Flags.Arrival, Flags.CleanUp, LoadSettings.OperationCountFlag)
             .With(Flags.Rate, LoadShape.Max).With(Flags.Duration, MeasuredNanos)
             .With(Flags.Warmup, run.Load.IsWarmupChosen ? run.Load.WarmupNanos : RoundPlan.WarmupOf([run]));
 

@@ -53,10 +53,10 @@ internal sealed record RoundPlan(
     public IReadOnlyList<RoundKind> Contradicted { get; init; } = [];
 
     /// <summary>
-    /// True if the main rounds are short, but not sliced. Under a heavy load, the other side's turn would let a store
-    /// work off its backlog.
+    /// True if the rounds are short, but not sliced. Under a heavy load, the other side's turn would let a store work
+    /// off its backlog. Slices also lower the peak of many clients, who must all finish before each turn ends.
     /// </summary>
-    public bool HasMainInRealTime { get; init; }
+    public bool IsInRealTime { get; init; }
 
     /// <summary>The plan for soak rounds, or null if disabled.</summary>
     public SoakPlan? Soak { get; init; }
@@ -69,6 +69,12 @@ internal sealed record RoundPlan(
 
     /// <summary>True if some rounds need each side's peak.</summary>
     public bool NeedsPeaks => Kinds.Any(kind => kind.Load.FollowsSearch);
+
+    /// <summary>
+    /// The default load of a series that measures the peak. A threshold was written for the usual rate, and keeps it.
+    /// </summary>
+    public PeakShare? UsualShare =>
+        NeedsPeaks && Sides.All(run => run is { Load.IsRateChosen: false, Thresholds.IsEmpty: true }) ? new(50) : null;
 
     /// <inheritdoc cref="ComparedKills.WaveNanos"/>
     public long? WaveNanos { get; init; }
@@ -151,7 +157,7 @@ internal sealed record RoundPlan(
 
     public RoundShare ShareOf(RoundKind kind) => kind.MeasuresFailover ? Kills!.Share : kind.Share;
 
-    public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind) && !(kind.IsMain && HasMainInRealTime);
+    public bool IsSliced(RoundKind kind) => kind.IsSliced && !IsWhole(kind) && !IsInRealTime;
 
     /// <summary>Adapts a run's options to the given kind of round.</summary>
     /// <param name="index">How many rounds of this kind came before.</param>
@@ -224,11 +230,11 @@ internal sealed record RoundPlan(
     {
         { Length: RoundLength.Leak } => LeakNanos is not null,
         { Length: RoundLength.Soak } when Soak is null => false,
-        { IsCurve: true } => Peaks is not null,
+        { IsCurve: true } when Peaks is null => false,
         { HasManyConnections: true } => Connections > 1 && Sides[0].Load.OperationCount is null,
 
         // A running store belongs to the user, who has not asked for that much load.
-        { IsAtPeak: true } => Sides.All(side =>
+        { IsAtPeak: true } or { IsCurve: true } => Sides.All(side =>
             side is { Load: { Shape.IsPaced: true, OperationCount: null }, Place.Kind: not ClusterKind.Attach }),
         _ => true,
     };

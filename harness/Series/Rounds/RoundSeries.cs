@@ -325,7 +325,7 @@ internal sealed class RoundSeries(RoundPlan plan, Func<int, int, RunRequest> run
 
     private string Slices()
     {
-        if (_plan.HasMainInRealTime)
+        if (_plan.IsInRealTime)
         {
             return "the rounds at a share of the peak run in real time, since a busy store would work off its backlog between slices.";
         }

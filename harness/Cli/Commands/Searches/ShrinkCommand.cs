@@ -1,5 +1,7 @@
 using Testbed.Harness.Cli.Plans;
 using Testbed.Harness.Options;
+using Testbed.Harness.Series;
+using Testbed.Harness.Series.Rounds;
 using Testbed.Harness.Series.Shrinking;
 
 namespace Testbed.Harness.Cli.Commands.Searches;
@@ -27,12 +29,15 @@ internal static class ShrinkCommand
             ShrinkOptions.TriesFlag with { Section = "Search" },
             ShrinkOptions.BudgetFlag with { Section = "Search" },
             .. Flags.All.Except(Flags.OfSingleRun)]);
-        return RerunCommand.Does(command, context, (directory, run, differences, cancel) =>
+        return RerunCommand.Does(command, context, async (directory, run, differences, cancel) =>
         {
             var options = ShrinkOptions.Of(directory, run);
-            return context.MakeAsync(
+            await Confirmation.RequireForPeakAsync(context, [run], cancel);
+            return await context.MakeAsync(
                 run, () => DryRun.ShowAsync(run, context, cancel),
-                view => context.Shrink(options, view, cancel),
+                view => PeakSearch.BeforeAsync(
+                    run, new SeriesHost(view, cancel),
+                    known => context.Shrink(options with { Run = known }, view, cancel)),
                 differences);
         });
     }

@@ -42,7 +42,7 @@ public sealed class WorkloadListTests : IDisposable
         {
             Assert.InRange(runs.Count(), 34, 36);
             Assert.Equal(
-                ["curve", "kill", "main", "saturation", "saturation_soak", "search"],
+                ["curve", "kill", "main", "saturation", "search"],
                 runs.Select(run => run.Context.Round.Name).Distinct().Order());
             var victims = runs.Where(run => run is { Context.Round.Name: "kill", System.Name: "raft" })
                 .Select(run => run.CompileFaults().Faults[1].Target.Word);
@@ -193,7 +193,7 @@ public sealed class WorkloadListTests : IDisposable
     [Fact]
     public async Task The_method_gives_the_peak_in_real_time_and_an_unchecked_peak_gets_a_caution()
     {
-        await CompareAsync("--workload", "a,d", "--verbose");
+        await CompareAsync("--workload", "a,d", "--rate", "2000", "--verbose");
         Assert.Matches(@"peak: Raft reached [\d,]+/s in real time and [\d,]+/s in slices; ECC", _runs.Output);
         Assert.DoesNotContain("can hide a backlog", _runs.Output, StringComparison.Ordinal);
 
@@ -206,7 +206,7 @@ public sealed class WorkloadListTests : IDisposable
     {
         _slicedPeak = 2;
 
-        await CompareAsync("--workload", "a,d", "--duration", "10m", "--budget", "20m");
+        await CompareAsync("--workload", "a,d", "--rate", "2000", "--duration", "10m", "--budget", "20m");
 
         var peaks = _runs.Made.Where(run => run.Context.Round.Load.IsAtPeak).Select(run => run.Load.DurationNanos);
         Assert.Equal([700_000_000, 1_000_000_000, 3_000_000_000], peaks.Distinct().Order());
@@ -228,7 +228,8 @@ public sealed class WorkloadListTests : IDisposable
     {
         Assert.Equal(0, await _cli.Run("compare", "--side", "redis://a:1", "--side", "redis://b:1", "--workload", "a,b"));
 
-        Assert.All(_cli.Comparison!.Rounds, plan => Assert.DoesNotContain(plan.Kinds, kind => kind.Load.IsAtPeak));
+        Assert.All(_cli.Comparison!.Rounds, plan => Assert.DoesNotContain(
+            (plan with { Peaks = [] }).Kinds, kind => kind.Load.IsAtPeak || kind.Load.IsCurve));
     }
 
     [Theory]
