@@ -15,7 +15,7 @@ internal static class SharedCpuText
 
         if (CpuSharing.GainsWhileDown(run))
         {
-            yield return Gain(run.Run.Manifest.Load.IsPaced ? [] : [store], run.Run.Manifest.Load.IsPaced ? [store] : []);
+            yield return run.Run.Manifest.Load.IsPaced ? Gain([], [store]) : Gain([store], []);
         }
     }
 

@@ -69,7 +69,8 @@ internal sealed class FakeRuns : IDisposable
         });
         directory.Write(summary with { RunId = $"{Made.Count}", VerdictReason = string.Join(", ", kinds) });
         var faults = options.Faults.Request.IsEmpty ? [] : Faults;
-        run = RunData.Load(directory.FullPath) with { Nodes = Samples(run), Faults = faults };
+        CsvRows.Write(directory.FaultsPath, faults);
+        run = RunData.Load(directory.FullPath) with { Nodes = Samples(run) };
         return new FinishedRun(directory.FullPath, run.Summary, "", "", run);
     }
 }
