@@ -39,12 +39,11 @@ internal sealed record LoadCurve(string Label, string Workload, int? NodesDown, 
     private static bool IsUsable(RunAnalysis run) =>
         run.Run.Summary is { Complete: true } summary && (summary.Verdict.Counts() || summary.WasOnlyOverloaded());
 
-    /// <summary>Ends a curve at its first lasting overload, or at its highest goodput if that comes later.</summary>
+    /// <summary>Of the rates beyond the first lasting overload, keeps only one that had the highest goodput.</summary>
     private static LoadPoint[] UpToKnee(List<LoadPoint> points)
     {
         int overloaded = points.FindLastIndex(point => point.KeptUp) + 1;
-        int best = points.IndexOf(points.MaxBy(point => point.Goodput)!);
-        return [.. points.Take(Math.Max(overloaded, best) + 1)];
+        return [.. points.Take(overloaded + 1).Union([points.MaxBy(point => point.Goodput)!])];
     }
 }
 
