@@ -1,6 +1,7 @@
 using System.Globalization;
 using Testbed.Judging;
 using Testbed.Results;
+using Testbed.Workloads;
 
 namespace Testbed.Evaluation;
 
@@ -9,6 +10,9 @@ internal static class PerByteMetrics
 {
     /// <summary>Buffers and noise change the memory by a few MB, which hides the copies of less data.</summary>
     private const long MinDataBytes = 1_000_000;
+
+    /// <summary>A larger difference in the data would pass for one between the stores.</summary>
+    private const double MaxDataRatio = 1.05;
 
     public static IReadOnlyList<Metric> All { get; } =
     [
@@ -38,10 +42,30 @@ internal static class PerByteMetrics
     public static int? ValueBytes(Manifest manifest)
     {
         IReadOnlyDictionary<string, string> properties = manifest.WorkloadProperties;
-        return properties.GetValueOrDefault("valuesizedistribution", "constant") == "constant"
-            && int.TryParse(properties.GetValueOrDefault("valuesize"), NumberStyles.None,
-                CultureInfo.InvariantCulture, out int bytes) && bytes > 0
-            ? bytes : null;
+        if (properties.ContainsKey("valuesize"))
+        {
+            return IsConstant("valuesizedistribution") ? Number("valuesize") : null;
+        }
+
+        // The lists of transactions grow, whatever the fields are.
+        bool hasFields = IsConstant("fieldlengthdistribution") && !properties.ContainsKey("maxtransactionlength");
+        return hasFields && Number("fieldcount") * Number("fieldlength") is int bytes
+            ? Math.Max(bytes, RecordValue.HeaderBytes) : null;
+
+        bool IsConstant(string law) => properties.GetValueOrDefault(law, "constant") == "constant";
+
+        int? Number(string name) =>
+            int.TryParse(properties.GetValueOrDefault(name), CultureInfo.InvariantCulture, out int number) && number > 0
+                ? number : null;
+    }
+
+    /// <summary>Returns true if two runs of one workload ended with clearly different amounts of data.</summary>
+    public static bool HoldUnequalData(RunPair pair)
+    {
+        (RunData one, RunData other) = (pair.Baseline.Run, pair.Candidate.Run);
+        double? ratio = (double?)one.Summary.Bytes.LogicalBytes / other.Summary.Bytes.LogicalBytes;
+        return ratio is < 1 / MaxDataRatio or > MaxDataRatio
+            && one.Manifest.WorkloadProperties.All(other.Manifest.WorkloadProperties.Contains);
     }
 
     /// <summary>Data cannot free memory, so a fall shows only that the noise is larger than the data.</summary>

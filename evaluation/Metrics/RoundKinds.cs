@@ -38,7 +38,7 @@ public static class RoundKinds
             Checks = CheckScope.FollowerKill, Metrics = RoundMetrics.WithKills,
         };
 
-    private static readonly RoundKind Peak = new(new("saturation", Weight: 2) { Planned = 4 }, " at saturation")
+    private static readonly RoundKind Peak = new(new("saturation", Weight: 3) { Planned = 5 }, " at saturation")
     {
         Load = new() { IsAtPeak = true, FollowsSearch = true, AwaitsWidening = true },
         OptionalTopic = "the rounds at saturation", Decides = RoundMetrics.ChoosesStore,
@@ -52,10 +52,10 @@ public static class RoundKinds
     public static IReadOnlyList<RoundKind> OfWorkloads { get; } =
     [
         Trial,
-        Compared with { Share = Compared.Share with { Weight = 6 }, Decides = RoundMetrics.ChoosesStore },
+        Compared with { Share = Compared.Share with { Weight = 5 }, Decides = RoundMetrics.ChoosesStore },
         Failovers with
         {
-            Share = Failovers.Share with { Weight = 5, Early = 0 }, Faults = RoundFaults.Outages,
+            Share = Failovers.Share with { Weight = 6, Early = 0 }, Faults = RoundFaults.Outages,
             Load = new() { AwaitsWidening = true }, Decides = RoundMetrics.ChoosesStore,
             Metrics = round => [.. RoundMetrics.WithKills(round), .. StateMetrics.Of(round)],
         },

@@ -118,6 +118,9 @@ internal sealed class PairedRuns
 
     public int KillRounds => PairsFor(CheckScope.FollowerKill).Count();
 
+    /// <summary>True if the faster side inserted more, so that the memory for the data cannot be compared.</summary>
+    public bool HasUnequalData => 2 * MainPairs.Count(PerByteMetrics.HoldUnequalData) > Pairs;
+
     public bool IsSliced => MainPairs.First().IsSliced;
 
     /// <summary>The stalls of all operations. If they are split by victim, the leader comes first.</summary>
@@ -211,11 +214,17 @@ internal sealed class PairedRuns
 
     /// <summary>
     /// Pools a tail percentile across runs. Returns null if the metric is not a tail, there are too few pairs, or a run
-    /// has no histogram or too many failures.
+    /// has no histogram.
     /// </summary>
     private static PooledTail? Pool(Metric metric, RunPair[] own)
     {
-        if (metric is not { IsTail: true, Latency: { } latency })
+        OperationLatency? latency = metric switch
+        {
+            { IsTail: true } => metric.Latency,
+            { State: { } state, Parent: { IsTail: true, Latency: { } whole } } => whole with { Phase = state.Phase },
+            _ => null,
+        };
+        if (latency is null)
         {
             return null;
         }
@@ -230,7 +239,7 @@ internal sealed class PairedRuns
 
         LatencyDistribution[] Distributions(Func<RunPair, RunAnalysis> side) =>
         [
-            .. measured.Select(side).Where(run => metric.Value(run) is > 0 and < double.PositiveInfinity)
+            .. measured.Select(side).Where(run => metric.Value(run) > 0)
                 .Select(run => LatencyDistribution.Of(run.Run.Latencies, run.Of(latency.Phase, latency.Operation)!))
                 .OfType<LatencyDistribution>(),
         ];

@@ -17,6 +17,9 @@ public sealed class LatencyDistribution
         this.offered = offered;
     }
 
+    /// <summary>The longest latency of an answered operation.</summary>
+    public double MaxMicros => spectra.Max(each => each.MaxMicros);
+
     /// <summary>Builds the distribution. Returns null if the rows do not match the summary's operation count.</summary>
     public static LatencyDistribution? Of(IEnumerable<LatencyRow> rows, OperationSummary counted)
     {
@@ -37,7 +40,7 @@ public sealed class LatencyDistribution
     {
         long rank = LatencyPoint.Rank(runs.Sum(run => run.offered), perMille);
         Spectrum[] all = [.. runs.SelectMany(run => run.spectra)];
-        double max = all.Max(each => each.MaxMicros);
+        double max = runs.Max(run => run.MaxMicros);
         return IsReached(max) ? Bisection.Find(0, max, IsReached) : double.PositiveInfinity;
 
         bool IsReached(double micros) => all.Sum(each => each.CountUpTo(micros)) >= rank;

@@ -18,6 +18,13 @@ public static class Units
     public static double? Finite(double? value) =>
         value is double known && double.IsFinite(known) ? known : null;
 
+    /// <summary>Rounds an estimated rate to two digits, and to a whole number of at least 1.</summary>
+    public static double RoughRate(double rate)
+    {
+        double unit = Math.Max(1, Math.Pow(10, Math.Floor(Math.Log10(rate)) - 1));
+        return Math.Max(1, Math.Round(rate / unit) * unit);
+    }
+
     /// <summary>Formats a count with thousands separators, such as "1,234,567".</summary>
     public static string Count(long value) => value.ToString("#,0", CultureInfo.InvariantCulture);
 

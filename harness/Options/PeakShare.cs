@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Workloads;
 
 namespace Testbed.Harness.Options;
@@ -14,13 +15,7 @@ internal sealed record PeakShare(double Percent) : LoadShape
     public override double? Peak => StandIn.Peak;
 
     /// <summary>Returns the rate, with only the two digits that a short search can support.</summary>
-    public LoadShape Of(FoundPeak peak) => Of(Rounded(peak.Goodput * Percent / 100));
-
-    public static double Rounded(double rate)
-    {
-        var unit = Math.Max(1, Math.Pow(10, Math.Floor(Math.Log10(rate)) - 1));
-        return Math.Max(1, Math.Round(rate / unit) * unit);
-    }
+    public LoadShape Of(FoundPeak peak) => Of(Units.RoughRate(peak.Goodput * Percent / 100));
 
     public override double OperationsIn(long nanos) => StandIn.OperationsIn(nanos);
 

@@ -32,7 +32,7 @@ public sealed record MetricOutcome(
     /// <summary>The estimated change. It is on a log scale if <c>Ratio</c> is not null.</summary>
     public PairedChange Change { get; init; }
 
-    /// <summary>The baseline's value by the estimator of <c>Ratio</c>, or its median if there is no ratio.</summary>
+    /// <summary>The baseline's value by the estimator of <see cref="Change"/>, or else its median.</summary>
     public double? BaselineValue => Mean(pair => pair.Baseline) ?? BaselineMedian;
 
     public double? CandidateValue => Mean(pair => pair.Candidate) ?? CandidateMedian;
@@ -41,10 +41,11 @@ public sealed record MetricOutcome(
     public double Margin { get; init; }
 
     /// <summary>
-    /// True if a run's latency is infinite because too many operations failed. There is then no ratio, and the
-    /// verdict counts such runs.
+    /// True if there is no ratio because so many operations failed that a run's latency is infinite. The verdict then
+    /// counts such runs.
     /// </summary>
-    public bool HasNoAnswer => Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
+    public bool HasNoAnswer =>
+        Ratio is null && Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
 
     /// <summary>The evidence required for a change to be significant.</summary>
     public double Needed { get; init; } = 1;
@@ -187,7 +188,15 @@ public sealed record MetricOutcome(
     /// <summary>Returns the log change that run-to-run noise alone can cause in the mean of this many pairs.</summary>
     internal double NoiseFloor(int pairs) => PlatformMath.Log(Metric.NoiseRatio ?? 1) / Math.Sqrt(pairs);
 
-    private double? Mean(Func<PairedValue, double> side) =>
-        Ratio is null || Metric.Pooled is not null ? null
-            : GeometricMean.Of(PairedComparison.Paired(Metric).Select(side));
+    private double? Mean(Func<PairedValue, double> side)
+    {
+        if (Metric.Pooled is not null || HasNoAnswer)
+        {
+            return null;
+        }
+
+        // Without a ratio, some run had 0. A median would then hide what happened in a minority of the runs.
+        IEnumerable<double> values = PairedComparison.Paired(Metric).Select(side);
+        return Ratio is null ? values.Average() : GeometricMean.Of(values);
+    }
 }

@@ -29,14 +29,34 @@ public static class PairedComparison
         IReadOnlyList<PairedMetric> metrics, ComparisonRules rules)
     {
         MetricOutcome[] raw = [.. metrics.Select(metric => Measure(metric, rules)).OfType<MetricOutcome>()];
-        ILookup<bool, double> weights = raw.Where(o => !o.Metric.IsCounted)
+        MetricOutcome[] judged = JudgeOpen(raw, rules);
+
+        // Holm's procedure passes the alpha of each proven change on to the other metrics, at the same overall level.
+        int proven = 0;
+        while (rules.IsJudgedOnce && judged.Count(IsProven) > proven)
+        {
+            proven = judged.Count(IsProven);
+            judged = JudgeOpen(judged, rules);
+        }
+
+        return judged;
+    }
+
+    /// <summary>An outcome that has not been tested needs no evidence, and proves nothing.</summary>
+    private static bool IsProven(MetricOutcome outcome) => outcome is { Needed: > 1, IsCertain: true };
+
+    /// <summary>Divides alpha among the metrics whose change is not yet proven, and judges them.</summary>
+    private static MetricOutcome[] JudgeOpen(MetricOutcome[] outcomes, ComparisonRules rules)
+    {
+        ILookup<bool, double> weights = outcomes.Where(o => !o.Metric.IsCounted && !IsProven(o))
             .ToLookup(o => o.Metric.IsPrimary, o => o.Metric.AlphaWeight);
-        return
-        [
-            .. raw.Select(o => o.Metric.IsCounted ? o with { Verdict = JudgeCounted(o) }
-                : o.HasNoAnswer ? o with { Verdict = JudgeUnanswered(o, rules) }
-                : Judge(o, o.Metric.AlphaWeight / weights[o.Metric.IsPrimary].Sum(), rules)),
-        ];
+        return Array.ConvertAll(outcomes, o => o switch
+        {
+            { Metric.IsCounted: true } => o with { Verdict = JudgeCounted(o) },
+            { HasNoAnswer: true } => o with { Verdict = JudgeUnanswered(o, rules) },
+            _ when IsProven(o) => o,
+            _ => Judge(o, o.Metric.AlphaWeight / weights[o.Metric.IsPrimary].Sum(), rules),
+        });
     }
 
     /// <summary>Judges each pair separately. Returns their common verdict, or inconclusive if they disagree.</summary>
@@ -82,8 +102,9 @@ public static class PairedComparison
         }
 
         bool areFinite = pairs.All(p => double.IsFinite(p.Baseline + p.Candidate));
-        bool ratios = areFinite && pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
-        PairedValue[] values = ratios
+        bool arePositive = areFinite && pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
+        bool ratios = arePositive || metric.Pooled?.Change is not null;
+        PairedValue[] values = arePositive
             ? [.. pairs.Select(p =>
                 new PairedValue(PlatformMath.Log(p.Baseline), PlatformMath.Log(p.Candidate), p.Seed))]
             : pairs;

@@ -159,7 +159,8 @@ internal sealed class CellFigures
             ? pair.Stalls.Any(stall => stall.Metric.Key == metric.Key) : metric.Metric.StallNanos is not null);
         SweepMetric[] metrics =
         [
-            .. CostKeys.Select(key => model.Find(key) ?? (key == Metrics.TotalCpu ? model.Find(Metrics.NodeCpu) : null))
+            .. CostKeys.Where(key => key != Metrics.DataMemory || !KeyRows.HasUnequalData(model))
+                .Select(key => model.Find(key) ?? (key == Metrics.TotalCpu ? model.Find(Metrics.NodeCpu) : null))
                 .OfType<SweepMetric>().Concat(stalls)
                 .Where(metric => points.Any(point => point.Values(metric).Length > 0)),
         ];
@@ -170,20 +171,23 @@ internal sealed class CellFigures
     private Panel Cost(SweepMetric metric)
     {
         double[][] samples = [.. points.Select(point => point.Values(metric))];
-        Axis x = WithFewTicks(SweepCharts.ValueAxis(metric.Metric, samples.SelectMany(sample => sample)));
+        double?[] means = [.. points.Select(point => model.ValueOf(point, metric))];
+
+        // A pooled mean comes from more runs than the panel shows, and so may lie outside their range.
+        IEnumerable<double> shown = samples.SelectMany(sample => sample).Concat(means.OfType<double>());
+        Axis x = WithFewTicks(SweepCharts.ValueAxis(metric.Metric, shown));
         List<Mark> marks = [];
         foreach ((int i, ComparedPoint point) in points.Index())
         {
             LegendEntry key = SweepCharts.KeyOf(model.Plan, point.Side, NameOf(point));
-            double? mean = model.ValueOf(point, metric);
-            string label = $"{key.Label}: {metric.Metric.Format(mean)}";
+            string label = $"{key.Label}: {metric.Metric.Format(means[i])}";
             marks.Add(new TextMark(double.Lerp(x.Min, x.Max, 0.02), 0.42 - i, label, Tone.Ink, Anchor.Left));
             double[] xs = [.. samples[i].Where(double.IsFinite).Select(value => SweepCharts.Place(x, value))];
             marks.Add(new LineMark(xs, [.. xs.Select(_ => (double)-i)], key.Tone)
             {
                 Width = 0, DotRadius = 4, Symbol = key.Symbol, Opacity = 0.7, Name = key.Label,
             });
-            if (Units.Finite(mean) is double known)
+            if (Units.Finite(means[i]) is double known)
             {
                 double at = SweepCharts.Place(x, known);
                 marks.Add(new LineMark([at, at], [-0.2 - i, 0.2 - i], Tone.Ink) { Width = 2 });

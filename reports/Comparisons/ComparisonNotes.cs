@@ -51,6 +51,9 @@ internal static class ComparisonNotes
             Kills(model),
             LoadText.GainsWhileDown(model),
             PerByteMetrics.Note(model.Runs),
+            KeyRows.HasUnequalData(model)
+                ? "The faster side ended with another amount of data, which its memory includes. So the memory for the data is left out; compare it at a fixed --rate."
+                : null,
             KeyRows.Headline(model).Any(row => row.Key == Metrics.DataMemory)
                 ? "Memory for the data is the growth of all nodes since they were empty; the rest is mostly their runtime."
                 : null,
@@ -130,7 +133,7 @@ internal static class ComparisonNotes
     private static string Intervals(PairedRuns pair) => pair.Pairs < PairedComparison.MinPairs
         ? $"{ComparisonText.PairCount(pair)}: a verdict on timings needs {PairedComparison.MinPairs} pairs, preferably 4 "
             + $"({ComparisonText.HowToGet(pair, 4)}); stored bytes are exact and get a verdict if all pairs agree."
-        : "Values and ratios are geometric means. A metric is better or worse if its interval excludes 1 and its "
+        : "Values and ratios are geometric means, and a row without a ratio has plain means. A metric is better or worse if its interval excludes 1 and its "
             + $"ratio is beyond {Units.Percent(pair.Rules.MinimumEffect)}, and equivalent if its interval is within that "
             + "margin. Intervals are at 95 %; an end that must prove a change is widened for the number of metrics. "
             + (pair.Rules.IsJudgedOnce ? "Tails are pooled over the rounds."

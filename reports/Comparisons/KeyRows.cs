@@ -23,6 +23,9 @@ internal static class KeyRows
     public static IEnumerable<SweepMetric> OfStates(ComparisonModel model) =>
         model.Metrics.Where(row => row.Metric.State is not null);
 
+    /// <summary>Returns true if the memory for the data would charge a faster store for its extra inserts.</summary>
+    public static bool HasUnequalData(ComparisonModel model) => model.Pairs.Any(pair => pair.HasUnequalData);
+
     /// <summary>Returns a row's importance for an answer that has no space for all. Lower is more important.</summary>
     public static int RankOf(Metric metric) => metric switch
     {
@@ -44,6 +47,7 @@ internal static class KeyRows
             stage is null || stage == new StageSteps(model.Runs[0].Run.Summary).Peak?.Stage,
         { FollowsRate: true } when HasStages(model) => false,
         _ when row.Formula is not null => model.Plan.HasSizes && SweepMetrics.OverSizes.Contains(row),
+        { Key: Metrics.DataMemory } when HasUnequalData(model) => false,
         { Key: Metrics.StoredTotal or Metrics.DataMemory } => !model.Plan.HasSizes,
         { Key: Metrics.Memory or Metrics.CrossSite or RoundMetrics.CatchUp } or { IsStall: true } => true,
         { State: not null } => Decides(model, row),
@@ -65,6 +69,7 @@ internal static class KeyRows
         { IsOfStages: true } => model.Metrics.Max(each => each.Metric.Stage) <= MaxStages,
         { FollowsRate: true } when HasStages(model) => false,
         _ when row.Formula is not null => model.Plan.HasSizes && !row.IsPart,
+        { Key: Metrics.DataMemory } when HasUnequalData(model) => false,
         { IsOfFaults: true } or { Key: RoundMetrics.CatchUpCrossSite } => true,
         { Key: Metrics.Sent } when model.Plan.HasSizes => false,
         { Key: Metrics.GeneratorCpu or Metrics.Sent } => model.Find(Metrics.NodeCpu) is { } cpu && Decides(model, cpu),

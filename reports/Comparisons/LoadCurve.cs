@@ -39,7 +39,7 @@ internal sealed record LoadCurve(string Label, string Workload, int? NodesDown, 
     private static bool IsUsable(RunAnalysis run) =>
         run.Run.Summary is { Complete: true } summary && (summary.Verdict.Counts() || summary.WasOnlyOverloaded());
 
-    /// <summary>Of the rates beyond the first lasting overload, keeps only one that had the highest goodput.</summary>
+    /// <summary>Drops the rates beyond the first lasting overload, unless one had the highest goodput.</summary>
     private static LoadPoint[] UpToKnee(List<LoadPoint> points)
     {
         int overloaded = points.FindLastIndex(point => point.KeptUp) + 1;
@@ -58,7 +58,7 @@ internal readonly record struct OfferedLoad(double? Rate, int? Clients)
 /// <summary>The latencies of one operation in a sample, in microseconds.</summary>
 internal sealed record SampleLatency(string Operation, double? Mean, double? P50, double? P99);
 
-/// <summary>What one run measured at one load.</summary>
+/// <summary>The measurements of one run at one load.</summary>
 internal sealed record LoadSample(RunAnalysis Run, double Goodput, bool KeptUp, IReadOnlyList<SampleLatency> Latencies)
 {
     public static LoadSample Of(RunAnalysis run) => new(run, run.Goodput, !Overload.IsIn(run),

@@ -43,7 +43,7 @@ internal sealed class LoadFigure
             point.Load.Clients, point.Load.Rate, point.Counted.Count(), point.Goodput, point.MeanLatency(operation),
             Units.Finite(point.Latency(operation, LatencyPoint.P50)),
             Units.Finite(point.Latency(operation, LatencyPoint.P99)), point.IsClientLimited, curve.NodesDown,
-            point.KeptUp);
+            point.KeptUp, TableRates.GetValueOrDefault(curve.Workload));
 
     public bool HasSeveralLoads => Curves.Any(curve => curve.Points.Count > 1);
 

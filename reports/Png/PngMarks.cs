@@ -136,11 +136,10 @@ internal static class PngMarks
 
     private static void Text(Plot plot, TextMark mark)
     {
-        SkiaSharp.SKTypeface face = ReportFont.FaceFor(mark.Text);
+        SkiaSharp.SKTypeface face = ReportFont.FaceFor(mark.Text, mark.Bold);
         ScottPlot.Plottables.Text text = plot.Add.Text(ReportFont.Drawable(mark.Text, face), mark.X, mark.Y);
-        text.LabelFontName = face.FamilyName;
+        text.LabelStyle.Font = face;
         text.LabelFontSize = (float)mark.Size;
-        text.LabelBold = mark.Bold;
         text.LabelFontColor = PngRenderer.PlotColor(mark.Tone, mark.Opacity);
         text.LabelAlignment = mark.Anchor switch
         {

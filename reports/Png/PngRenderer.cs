@@ -253,7 +253,7 @@ public sealed class PngRenderer : ChartPainter
         }
 
         axis.TickGenerator = ticks;
-        axis.TickLabelStyle.FontName = face.FamilyName;
+        axis.TickLabelStyle.Font = face;
         axis.TickLabelStyle.FontSize = 11.5f;
         axis.TickLabelStyle.ForeColor = PlotColor(Tone.Ink, 0.85);
         axis.MajorTickStyle.Length = labels ? 4 : 0;

@@ -199,7 +199,7 @@ internal static class RunDocument
                 AppMessages.Lines(analysis, MaxSentences),
                 new Labelled("neighbours", [.. ContainerMessages.Neighbours(analysis.Run)]),
                 new Labelled("keys", summary.KeyAvailability is { } keys ? [FaultSentences.Keys(keys)] : []),
-                new Labelled("rebuilds", [.. Few(summary.Rebuilds, FaultSentences.Rebuild, "summary.json")])),
+                new Labelled("rebuilds", [.. Few(summary.Rebuilds, each => FaultSentences.Rebuild(each, analysis.Run.Faults), "summary.json")])),
             Rows().Number("applied", f => f.AppliedNs is null ? "NOT applied" : At(f.AppliedNs))
                 .Number("healed", f => At(f.HealedNs))
                 .Number("noticed", f => Units.WithinWindow(Of(f)?.DetectNs))

@@ -201,13 +201,24 @@ internal static class FaultSentences
             : null;
 
     /// <summary>Describes the rebuild of a node that restarted empty: its duration and the bytes read.</summary>
-    public static string Rebuild(RebuildMetrics rebuild) => $"{rebuild.Node} came back empty, "
-        + (rebuild.FullRedundancyNs is long took ? $"and had rebuilt its data {Units.Nanos(took)} after its start"
-            : $"{(rebuild.Standing == "lost" ? "LOST" : rebuild.Standing)} at the end, "
-                + $"with {rebuild.SlotsReady} of {rebuild.Slots} parts of its data rebuilt")
-        + (rebuild.ReadBytes == 0 ? ""
-            : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}")
-        + (rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "");
+    public static string Rebuild(RebuildMetrics rebuild, IReadOnlyList<FaultRow> faults)
+    {
+        long? began = faults.FirstOrDefault(fault => fault.Id == rebuild.FaultId)?.AppliedNs;
+        bool endedAgain = faults.Any(fault => fault.Node == rebuild.Node && fault.AppliedNs > began
+            && FaultKinds.Find(fault.Kind) is { EndsNode: true });
+        string progress = $"with {rebuild.SlotsReady} of {rebuild.Slots} parts of its data rebuilt";
+        string outcome = rebuild switch
+        {
+            { FullRedundancyNs: long took } => $"and had rebuilt its data {Units.Nanos(took)} after its start",
+            { Standing: "lost" } => $"LOST at the end, {progress}",
+            _ when endedAgain => $"and its next fault cut the rebuild short, {progress}",
+            _ => $"{rebuild.Standing} at the end, {progress}",
+        };
+        string read = rebuild.ReadBytes == 0 ? ""
+            : $": read {Units.Bytes(rebuild.ReadBytes)} to rebuild {Units.Bytes(rebuild.RebuiltBytes)}";
+        string ratio = rebuild.ReadPerRebuilt is double perByte ? $" ({Units.Times(perByte)} as much)" : "";
+        return $"{rebuild.Node} came back empty, {outcome}{read}{ratio}";
+    }
 
     /// <summary>Returns true if nodes were down only between two samples of the budget.</summary>
     private static bool MissesFaults(BudgetMetrics budget, RunAnalysis analysis) =>

@@ -33,9 +33,5 @@ internal static class SharedCpuText
     public static string Apart(IEnumerable<string> limits) =>
         $"On separate machines, one CPU of the busiest node would limit {Units.List(limits)}, if the network and the clients kept up.";
 
-    public static string Roughly(double rate)
-    {
-        double unit = Math.Pow(10, Math.Floor(Math.Log10(rate)) - 1);
-        return Units.Rate(Math.Round(rate / unit) * unit);
-    }
+    public static string Roughly(double rate) => Units.Rate(Units.RoughRate(rate));
 }

@@ -60,7 +60,8 @@ public sealed partial record LoadPointRow(
     [CsvColumn("latency_p99_us")] double? LatencyP99Us,
     [CsvColumn("client_limited")] bool IsClientLimited,
     [CsvColumn("nodes_down")] int? NodesDown = null,
-    [CsvColumn("kept_up")] bool KeptUp = true);
+    [CsvColumn("kept_up")] bool KeptUp = true,
+    [CsvColumn("table_rate_per_s")] double? TableRatePerS = null);
 
 /// <summary>A row of a figure's own CSV file: one point of one line, with the range of its band.</summary>
 [CsvRecord]

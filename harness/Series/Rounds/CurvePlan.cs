@@ -1,3 +1,4 @@
+using Testbed.Evaluation;
 using Testbed.Faults;
 using Testbed.Harness.Options;
 using Testbed.Harness.Stores;
@@ -46,6 +47,6 @@ internal sealed record CurvePlan(double SlowestPeak, double OwnPeak, int Kills)
         var common = Array.ConvertAll(CommonShares, share => share * SlowestPeak);
         var own = Enumerable.Range(1, OwnSteps)
             .Select(step => double.Lerp(common[^1], topShare * OwnPeak, (double)step / OwnSteps));
-        return [.. common.Concat(own).Select(PeakShare.Rounded).Select(rate => new LoadStage(rate, rate, StageNanos))];
+        return [.. common.Concat(own).Select(Units.RoughRate).Select(rate => new LoadStage(rate, rate, StageNanos))];
     }
 }

@@ -116,7 +116,7 @@ internal static class PeakSearch
         RunResolver.Resolve(run.Spec.With(Flags.Rate, share.Of(peak)), run.Context);
 
     public static string Describe(FoundPeak peak) =>
-        $"{Units.Rate(PeakShare.Rounded(peak.Goodput))} with {Units.Count(peak.Clients, "client")}";
+        $"{Units.Rate(Units.RoughRate(peak.Goodput))} with {Units.Count(peak.Clients, "client")}";
 
     /// <summary>Returns the user's run as a short closed loop without faults.</summary>
     public static RunRequest At(RunRequest run, int clients)

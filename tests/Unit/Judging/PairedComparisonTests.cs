@@ -160,6 +160,44 @@ public class PairedComparisonTests
     }
 
     [Fact]
+    public void A_comparison_that_is_judged_once_passes_the_share_of_a_proven_change_on()
+    {
+        PairedMetric slight = new("m", "m", Direction.LowerIsBetter, Repeat(100, 4), [74, 82, 86, 80], null);
+        PairedMetric huge = slight with { Candidate = [10, 10.1, 9.9, 10] };
+        PairedMetric flat = slight with { Candidate = [99, 101, 98, 102] };
+
+        Assert.Equal(MetricVerdict.Better, Beside(huge));
+        Assert.Equal(MetricVerdict.Inconclusive, Beside(flat));
+
+        MetricVerdict Beside(PairedMetric other) => JudgeOnce([slight, .. Enumerable.Repeat(other, 15)])[0].Verdict;
+    }
+
+    [Theory]
+    [InlineData(4, 0)]
+    [InlineData(30, 0)]
+    [InlineData(6, 8)]
+    public void Equal_metrics_raise_a_false_alarm_in_at_most_one_comparison_of_twenty(int pairs, int changed)
+    {
+        Random random = new(152);
+
+        int alarms = Enumerable.Range(0, 300).Count(_ =>
+            JudgeOnce([.. Enumerable.Range(0, 16).Select(i => Noisy(i < changed ? 10 : 1))]).Skip(changed)
+                .Any(outcome => outcome.Verdict is MetricVerdict.Better or MetricVerdict.Worse));
+
+        // At a true rate of 5 %, one seed in a hundred would give more than 24.
+        Assert.InRange(alarms, 1, 24);
+
+        PairedMetric Noisy(double factor) => new("m", "m", Direction.LowerIsBetter, Runs(1), Runs(factor), null);
+
+        double?[] Runs(double factor) =>
+            [.. Enumerable.Range(0, pairs).Select(_ => (double?)(factor * Math.Exp(random.NextDouble())))];
+    }
+
+    [Fact]
+    public void A_row_without_a_ratio_shows_what_happened_in_a_minority_of_the_runs() =>
+        Assert.Equal(0.02, One(Repeat(0, 5), [0, 0, 0.1, 0, 0]).CandidateValue!.Value, 9);
+
+    [Fact]
     public void What_looks_changed_among_many_and_is_inconclusive_says_how_many_pairs_would_decide()
     {
         PairedMetric flat = new(
@@ -199,6 +237,11 @@ public class PairedComparisonTests
 
     private static IReadOnlyList<MetricOutcome> Compare(IReadOnlyList<PairedMetric> metrics) =>
         PairedComparison.Compare(metrics, new ComparisonRules());
+
+    private static IReadOnlyList<MetricOutcome> JudgeOnce(IEnumerable<PairedMetric> metrics) =>
+        PairedComparison.Compare(
+            [.. metrics.Select(metric => metric with { IsJudgedOnce = true })],
+            new ComparisonRules { IsJudgedOnce = true });
 
     private static double?[] Scaled(double scale) => [.. Noise.Select(n => (double?)(n * scale))];
 

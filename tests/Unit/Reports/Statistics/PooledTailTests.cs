@@ -44,7 +44,7 @@ public sealed class PooledTailTests
 
         var covering = Enumerable.Range(0, 100).Count(_ =>
         {
-            var change = TailPooling.Of(Side(1), Side(2), 900).Change with { IsJudgedOnce = true };
+            var change = TailPooling.Of(Side(1), Side(2), 900).Change!.Value with { IsJudgedOnce = true };
             return Math.Abs(change.Mean - Math.Log(2)) <= change.Reach(20);
         });
 
@@ -55,6 +55,31 @@ public sealed class PooledTailTests
 
         LatencyDistribution Launch(double mean) =>
             Distribution([.. Enumerable.Range(0, 200).Select(_ => -mean * Math.Log(1 - random.NextDouble())).Order()]);
+    }
+
+    [Theory]
+    [InlineData(10, 3, true)]
+    [InlineData(10, 20, false)]
+    [InlineData(0.1, 3, false)]
+    public void A_run_with_failures_leaves_a_ratio_only_if_its_side_is_slower_and_has_a_pooled_tail(
+        double factor, int failed, bool hasRatio)
+    {
+        LatencyDistribution[] baseline = [.. Enumerable.Repeat(Run(1), 6)];
+        LatencyDistribution[] candidate = [Run(factor, failed), .. Enumerable.Repeat(Run(factor), 5)];
+        var pooled = TailPooling.Of(baseline, candidate, 990);
+        PairedMetric metric = new("p99", "p99", Direction.LowerIsBetter,
+            [.. baseline.Select(P99)], [.. candidate.Select(P99)], NoiseRatio: null) { Pooled = pooled };
+
+        var outcome = PairedComparison.Compare([metric], new ComparisonRules { IsJudgedOnce = true }).Single();
+
+        Assert.Equal(hasRatio ? MetricVerdict.Worse : MetricVerdict.Inconclusive, outcome.Verdict);
+        Assert.Equal(hasRatio, !outcome.HasNoAnswer);
+        Assert.Equal(failed == 20 ? double.PositiveInfinity : 100 * factor, outcome.CandidateValue!.Value, factor);
+
+        static double? P99(LatencyDistribution run) => LatencyDistribution.Pooled([run], 990);
+
+        static LatencyDistribution Run(double factor, int failed = 0) =>
+            Distribution([.. Enumerable.Range(1, 100).Select(i => factor * i)], failed);
     }
 
     private static LatencyDistribution Distribution(double[] sorted, int failed = 0)
