@@ -56,7 +56,8 @@ public static class TrendReport
         rows.Insert(place, row);
         CsvRows.Write(file, rows);
         return $"added {row.Run} to {file}, which now has {Units.Count(rows.Count, "run")}"
-            + (SuccessRule.Failures(analysis.Total) is { } failures ? $"; {failures}" : "") + Doubt(rows);
+            + (SuccessRule.Failures(analysis.Total) is { } failures ? $"; {failures}" : "")
+            + (new TrendMachines(rows).At(row) is { } move ? $"; the machine changed {move}" : "") + Doubt(rows);
     }
 
     public static string Check(string file)
@@ -76,6 +77,7 @@ public static class TrendReport
         List<TrendRow> recent = [.. rows.TakeLast(ChangePoints.Max)];
         string part = recent.Count < rows.Count ? $"the last {recent.Count} of " : "";
         string runs = part + Units.Count(rows.Count, "run");
+        TrendMachines machines = new(recent);
         var table = Table.Of(
             from metric in TrendRow.Metrics
             let known = recent.FindAll(r => Units.Finite(metric.Of(r)) is not null)
@@ -84,15 +86,18 @@ public static class TrendReport
             .Text("metric", c => c.Column).Text("run", c => c.First.Run)
                 .Text("commit", c => Short(c.First.Commit))
             .Number("before", c => Units.Three(c.Before)).Number("after", c => Units.Three(c.After))
-            .Number("change", c => Units.Times(c.After / c.Before));
+            .Number("change", c => Units.Times(c.After / c.Before))
+            .Text("the machine changed too", c => machines.Near(c.First));
         string answer = table.RowCount == 0
             ? $"no change in {runs} of '{setup}'"
                 + (rows.Count < ChangePoints.Enough
                     ? $"; with fewer than {ChangePoints.Enough} runs, even a clear change can be missed" : "")
             : $"{Units.Count(table.RowCount, "change")} in {runs} of '{setup}', each starting at the run shown";
-        return PlainWriter.Write(
-            new Document("Trend", answer + Doubt(recent)) { Remarks = [.. Gaps(recent)], Blocks = [table] },
-            TableLayout.Unlimited);
+        Document document = new("Trend", answer + Doubt(recent))
+        {
+            Remarks = [.. machines.Remarks, .. Gaps(recent)], Blocks = [table],
+        };
+        return PlainWriter.Write(document, TableLayout.Unlimited);
     }
 
     /// <summary>Names the cells without a number, except in columns that the workload leaves empty.</summary>
@@ -145,7 +150,7 @@ public static class TrendReport
             ? time : null;
 
     private static bool IsKnown(string column) => string.IsNullOrWhiteSpace(column)
-        || TrendRow.Metrics.Select(metric => metric.Column).Concat(["time", "commit", "run", "setup"])
+        || TrendRow.Metrics.Select(metric => metric.Column).Concat(["time", "commit", "run", "setup", "machine"])
             .Contains(column.Trim(), StringComparer.OrdinalIgnoreCase);
 
     private static TrendRow Row(RunAnalysis analysis, string? commit)
@@ -158,7 +163,8 @@ public static class TrendReport
                 ? nanos / 1e3 : 1e6;
         IReadOnlyList<Metric> metrics = Metrics.For([analysis]);
         string setup = TrendSetup.Of(analysis.Run).Cell;
-        return TrendRow.Create(m.StartedUtc, commit ?? CommitOf(m), m.RunId, setup, ValueOf);
+        TrendRow row = TrendRow.Create(m.StartedUtc, commit ?? CommitOf(m), m.RunId, setup, ValueOf);
+        return row with { Machine = TrendMachines.CellOf(m) };
 
         double? ValueOf(string column)
         {

@@ -11,11 +11,15 @@ public static class MetricOptions
     /// <summary>The name in <c>--allow</c> for the metrics of rounds with many connections.</summary>
     public const string Connections = "connections";
 
+    /// <summary>The name in <c>--allow</c> for the CPU time of each build's own client.</summary>
+    public const string ClientCpu = "client-cpu";
+
     /// <summary>The names of the primary metrics.</summary>
     public static IReadOnlyList<string> Deciding => Metrics.Deciding;
 
     /// <summary>The names whose margin <c>--allow</c> can change or switch off.</summary>
-    public static IReadOnlyList<string> OfGate { get; } = [.. Deciding, Degraded, Connections, .. GateChecks.Names];
+    public static IReadOnlyList<string> OfGate { get; } =
+        [.. Deciding, ClientCpu, Degraded, Connections, .. GateChecks.Names];
 
     /// <summary>Replaces an alias with the metric's main name. Other names are only normalized.</summary>
     public static string MainName(string text)

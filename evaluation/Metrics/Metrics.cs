@@ -1,3 +1,4 @@
+using System.Globalization;
 using Testbed.Judging;
 using Testbed.Operations;
 using Testbed.Results;
@@ -32,7 +33,7 @@ internal static class Metrics
 
     public const double TailPrecision = 0.2;
 
-    /// <summary>Client CPU. It is not a primary metric, but is always shown next to node CPU.</summary>
+    /// <summary>Client CPU. It is always shown next to node CPU, but decides only a gate of two clients.</summary>
     public const string GeneratorCpu = "generator_cpu_us_per_op";
 
     /// <summary>The busiest node limits the throughput if each node has its own CPUs.</summary>
@@ -67,7 +68,8 @@ internal static class Metrics
         Lower(BusiestNodeCpu, "busiest node's CPU per op", BusiestNodeCpuMicros, Units.Micros)
             with { IsOfProcesses = true },
         Lower(GeneratorCpu, "client CPU per operation", f =>
-            f.Run.Summary.Instrument?.CpuMicrosPerOperation, Units.Micros) with { IsOfProcesses = true },
+            f.Run.Summary.Instrument?.CpuMicrosPerOperation, Units.Micros)
+            with { Name = MetricOptions.ClientCpu, Topic = "client CPU time", IsOfProcesses = true, Follows = ["cpu"] },
         Compared(Sent, "bytes sent per operation", Units.Bytes, Whole(
             Sent, "bytes that clients and nodes sent per operation", ThresholdUnit.Bytes,
             MetricSource.Store, run => run.Bytes.SentPerOperation)),
@@ -205,10 +207,26 @@ internal static class Metrics
         return nodes.Count > 0 && nodes.All(node => node.MaxRssBytes > 0) ? nodes.Sum(node => node.MaxRssBytes) : null;
     }
 
-    /// <summary>Returns the most frequent operation type that matches the filter, or null if none does.</summary>
-    private static string? Main(IReadOnlyList<RunAnalysis> runs, Func<string, bool> wanted) =>
-        runs.SelectMany(r => r.Total).Where(o => wanted(o.Operation))
-            .GroupBy(o => OperationWords.Key(o.Operation)).MaxBy(g => g.Sum(o => o.Offered))?.Key;
+    /// <summary>
+    /// Returns the most frequent operation type that matches the filter, or null if none does. The workload's
+    /// proportions decide, because the counts of equally frequent types would give each run another answer.
+    /// </summary>
+    private static string? Main(IReadOnlyList<RunAnalysis> runs, Func<string, bool> wanted)
+    {
+        IEnumerable<string> ranked =
+            from name in OperationWords.Sorted(Enum.GetValues<OperationType>().Select(OperationNames.Of))
+            where wanted(name)
+            let key = OperationWords.Key(name)
+            let planned = runs.Sum(run => Proportion(run.Run.Manifest, key))
+            where planned > 0 || runs.Any(run => run.Of(PhaseNames.Measured, name) is not null)
+            orderby planned descending
+            select key;
+        return ranked.FirstOrDefault();
+
+        static double Proportion(Manifest manifest, string key) => double.TryParse(
+            manifest.WorkloadProperties.GetValueOrDefault(key + "proportion"), CultureInfo.InvariantCulture,
+            out double share) ? share : 0;
+    }
 
     private static IEnumerable<Metric> Latencies(string operation)
     {

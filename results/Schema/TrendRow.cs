@@ -4,8 +4,9 @@ namespace Testbed.Results;
 
 /// <summary>
 /// A row of a trend file: the key metrics of one run. Apache Otava can read the file directly, with <c>time</c> as the
-/// time column, <c>commit</c>, <c>run</c> and <c>setup</c> as attributes, and the remaining columns as metrics.
+/// time column, the other texts as attributes, and the numbers as metrics.
 /// </summary>
+/// <param name="Machine">The model and number of the CPUs. Rows before 0.12.0 lack it.</param>
 [CsvRecord]
 public sealed partial record TrendRow(
     [CsvColumn("time")] string Time,
@@ -17,7 +18,8 @@ public sealed partial record TrendRow(
     [CsvColumn("read_p50_us")] double? ReadP50Us,
     [CsvColumn("read_p99_us")] double? ReadP99Us,
     [CsvColumn("write_p50_us")] double? WriteP50Us,
-    [CsvColumn("write_p99_us")] double? WriteP99Us)
+    [CsvColumn("write_p99_us")] double? WriteP99Us,
+    [CsvColumn("machine")] string? Machine = null)
 {
     /// <summary>The columns that hold metrics, in order. Each has the name of a metric in the catalog.</summary>
     public static IReadOnlyList<(string Column, Func<TrendRow, double?> Of)> Metrics { get; } =

@@ -99,7 +99,7 @@ internal static class Program
         if (command is not ("store" or "codec" or "load" or "checker" or "links" or "cluster"
             or "containers" or "tail" or "idle" or "syncs" or "promises" or "transactions" or "soak" or "study"
             or "gateway" or "log" or "isal" or "recovery" or "unary" or "adapters" or "peers" or "machine"
-            or "coverage" or "calibration")
+            or "coverage" or "calibration" or "trends")
             || args.Length > MaxArguments(command)
             || (command == "store" && !TryNumber(args, StoreKeys, MaxStoreKeys, out _))
             || (command == "promises" && !TryNumber(args, 1, MaxStoreKeys, out _))
@@ -221,6 +221,9 @@ internal static class Program
             case "coverage":
                 CoverageCommand.Run(Console.Out, args[1]);
                 break;
+            case "trends":
+                TrendsCommand.Run(Console.Out);
+                break;
             case "tail":
                 await TailCommand.RunAsync(Console.Out, cancel);
                 break;
@@ -287,6 +290,7 @@ internal static class Program
               transactions    time and memory for files of 1 and 10 million transactions, against one of operations
               promises [N]    time and memory of all checkers on N operations (10000000), with and without stale reads
               tail            the latency that whole runs measure of one Redis, beside what a bare client measures
+              trends          how often trend check misses or invents a change in generated series
               coverage DIR    how often the intervals of tails and stalls cover 1, on the rounds of equal builds in DIR
               soak WORKLOAD N [HARNESS]
                               time and memory of harness check on N operations of a workload, beside another HARNESS

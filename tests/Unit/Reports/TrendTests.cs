@@ -40,6 +40,84 @@ public sealed class TrendTests : IDisposable
     }
 
     [Theory]
+    [InlineData(40, 20, 40, 3.0, "7 30")]
+    [InlineData(40, 20, 40, 1.5, "0 11 12 25 39")]
+    [InlineData(100, 97, 100, 3.0, "5 20 41 60 80")]
+    [InlineData(100, 60, 100, 1.1, "5 20 41 70 80")]
+    [InlineData(100, 45, 55, 3.0, "")]
+    [InlineData(200, 90, 102, 0.1, "17 150")]
+    [InlineData(500, 300, 304, 2.0, "")]
+    public void A_change_is_found_whether_it_lasts_or_is_repaired_and_whatever_outliers_there_are(
+        int runs, int from, int to, double factor, string outliers)
+    {
+        double[] series =
+            [.. Enumerable.Range(0, runs).Select(i => (i >= from && i < to ? factor : 1) * (100 + (i * 7 % 11)))];
+        foreach (string outlier in outliers.Split(' ', StringSplitOptions.RemoveEmptyEntries))
+        {
+            series[int.Parse(outlier, System.Globalization.CultureInfo.InvariantCulture)] = 1e6;
+        }
+
+        Assert.Equal(to == runs ? [from] : [from, to], ChangePoints.Find(series).Select(change => change.Index));
+    }
+
+    [Theory]
+    [InlineData(1.02, 10, false)]
+    [InlineData(1.02, 0.5, true)]
+    [InlineData(1.08, 10, true)]
+    public void A_step_of_a_few_percent_counts_only_if_it_stands_clear_of_the_noise(
+        double factor, double noise, bool isFound)
+    {
+        double[] series =
+            [.. Enumerable.Range(0, 400).Select(i => (i < 200 ? 100 : 100 * factor) + (noise * (i * 7 % 11) / 10))];
+
+        Assert.Equal(isFound ? 1 : 0, ChangePoints.Find(series).Count);
+    }
+
+    [Fact]
+    public void A_change_of_machine_is_named_when_a_run_is_added_and_beside_a_change_point()
+    {
+        string file = _temporary.In("trend.csv");
+        const string move = "from 2 x EPYC to 1 x EPYC";
+
+        string[] lines = [.. Enumerable.Range(0, 16).Select(day => TrendReport.Add(file, OnCpus(day, day < 8 ? "2" : "1")))];
+
+        Assert.Same(lines[8], Assert.Single(lines, line => line.EndsWith("the machine changed " + move, StringComparison.Ordinal)));
+        Assert.Matches($"(?m)^node_cpu_us_per_op .* {move}$", TrendReport.Check(file));
+
+        string OnCpus(int day, string cores) => Save(day, (day < 8 ? 50 : 70) + (day % 3), change: m => m with
+        {
+            Machine = new Dictionary<string, string> { ["cpu"] = "EPYC", ["cores"] = cores },
+        });
+    }
+
+    [Fact]
+    public void A_file_without_the_machine_gains_that_column_and_claims_no_change_of_it()
+    {
+        string file = _temporary.In("trend.csv");
+        TrendReport.Add(file, Save(1, 50));
+        string[] lines = File.ReadAllLines(file);
+        string setup = CsvRows.Read<TrendRow>(file).Single().Setup;
+        File.WriteAllLines(file, [lines[0].Replace(",machine", "", StringComparison.Ordinal), $"1970-01-01T00:00:00Z,c,old,\"{setup}\",1,2,3,4,5,6"]);
+
+        Assert.DoesNotContain("machine", TrendReport.Add(file, Save(2, 50)), StringComparison.Ordinal);
+        Assert.Equal([true, false], CsvRows.Read<TrendRow>(file).Select(row => string.IsNullOrEmpty(row.Machine)));
+    }
+
+    [Theory]
+    [InlineData("0.5", "0.5", "read")]
+    [InlineData("0.6", "0.4", "read")]
+    [InlineData("0.4", "0.6", "scan")]
+    public void A_column_has_the_operation_that_the_workload_makes_most_often_whatever_a_run_counted(
+        string reads, string scans, string expected)
+    {
+        RunData run = new FakeRun { Seconds = 2, Kills = 0, WriteOperation = "scan", WriteShare = 0.55 }.Build();
+        var properties = new Dictionary<string, string> { ["readproportion"] = reads, ["scanproportion"] = scans };
+        RunAnalysis analysis = new(run with { Manifest = run.Manifest with { WorkloadProperties = properties } });
+
+        Assert.Equal(expected, Metrics.For([analysis]).Single(m => m.Alias == "read-p50_us").Latency!.Operation);
+    }
+
+    [Theory]
     [InlineData("valuesize", "65536")]
     [InlineData("readproportion", "0.05")]
     [InlineData("recordcount", "7")]
@@ -222,7 +300,7 @@ public sealed class TrendTests : IDisposable
             "is INVALID", TrendReport.Add(file, Save(99, 1, VerdictKind.Invalid)), StringComparison.Ordinal);
         string[] lines = File.ReadAllLines(file);
         Assert.Equal("time,commit,run,setup,node_cpu_us_per_op,goodput_per_s,read_p50_us,read_p99_us,write_p50_us,"
-            + "write_p99_us", lines[0]);
+            + "write_p99_us,machine", lines[0]);
         Assert.Equal(runs.Select(r => Path.GetFileName(r)), lines[1..].Select(l => l.Split(',')[2]));
         string text = TrendReport.Check(file);
         Assert.Contains(Path.GetFileName(runs[8]), text, StringComparison.Ordinal);
@@ -278,7 +356,7 @@ public sealed class TrendTests : IDisposable
         string expected = TrendReport.Check(file);
         Assert.Contains(Path.GetFileName(runs[8]), expected, StringComparison.Ordinal);
         string[] lines = File.ReadAllLines(file);
-        File.WriteAllLines(file, [lines[0], .. lines[1..].Reverse(), ",,,,,,,,,"]);
+        File.WriteAllLines(file, [lines[0], .. lines[1..].Reverse(), ",,,,,,,,,,"]);
         Assert.Equal(expected, TrendReport.Check(file));
     }
 
