@@ -71,8 +71,8 @@ internal static class StateMetrics
 
         NodeRow?[] running = state == OutageState.NodesDown
             ? Array.FindAll(samples, row => row?.State != NodeRow.Down) : samples;
-        bool isKnown = running.Length > 0 && running.All(row => row?.StoreTotalBytes is not null);
+        bool isKnown = running.Length > 0 && running.All(row => row?.StoreUsedBytes is not null);
         return isKnown && run.Summary.Bytes.LogicalBytes is > 0 and long logical
-            ? (double?)running.Sum(row => row!.StoreTotalBytes) / logical : null;
+            ? (double?)running.Sum(row => row!.StoreUsedBytes) / logical : null;
     }
 }

@@ -37,6 +37,7 @@ internal sealed class PairedRuns
             where pairs.Contains(kind.Name)
             let runs = new RoundRuns([.. left[kind.Name], .. right[kind.Name]], rules.FailOn, HasKillRounds)
             select (kind, runs, pairs[kind.Name].ToArray()));
+        Metrics = [.. Metrics.Where(metric => metric.Key != Evaluation.Metrics.DataMemory || !HasUnequalData)];
         withMixtures = Compare(Metrics);
         Outcomes = [.. withMixtures.Where(outcome => !MetricOf(outcome).IsMixture)];
         Fails = [.. rules.FailOn.Select(Judge)];
@@ -195,7 +196,7 @@ internal sealed class PairedRuns
 
     /// <summary>
     /// Returns one side's value in each pair. To a store without a primary all kills are one event, so its values are
-    /// scaled to the mean of them all. That keeps their spread, and so errs towards a wider interval.
+    /// scaled to the mean of them all, and to their spread if that is wider.
     /// </summary>
     private double?[] ValuesOf(Metric metric, Func<RunPair, RunAnalysis> side)
     {
@@ -207,9 +208,20 @@ internal sealed class PairedRuns
             return own;
         }
 
-        double? pooled = GeometricMean.Of(all.Select(metric.Value).OfType<double>());
-        double? scale = pooled / GeometricMean.Of(own.OfType<double>());
-        return Array.ConvertAll(own, value => value * (Units.Finite(scale) ?? 1));
+        (double Mean, double Spread) ofOwn = Logs(own);
+        (double Mean, double Spread) ofAll = Logs(all.Select(metric.Value));
+
+        // Equal values have only rounding errors to stretch.
+        double stretch = ofOwn.Spread > 1e-9 ? Math.Max(1, ofAll.Spread / ofOwn.Spread) : 1;
+        return Array.ConvertAll(own, value =>
+            value > 0 ? Math.Exp(ofAll.Mean + (stretch * (Math.Log(value.Value) - ofOwn.Mean))) : value);
+
+        static (double Mean, double Spread) Logs(IEnumerable<double?> values)
+        {
+            double[] logs = [.. values.Where(value => value > 0).Select(value => Math.Log(value!.Value))];
+            double mean = logs.Sum() / logs.Length;
+            return (mean, Math.Sqrt(logs.Sum(log => (log - mean) * (log - mean)) / (logs.Length - 1)));
+        }
     }
 
     /// <summary>

@@ -17,21 +17,21 @@ public static class TailPooling
         double left = LatencyDistribution.Pooled(baseline, perMille);
         double right = LatencyDistribution.Pooled(candidate, perMille);
 
-        // A resample that repeats a run with many failures has an infinite percentile. Its lower bound stands in for
-        // it, which flatters that side. So there is a ratio only if that side is still the slower one.
-        IReadOnlyList<LatencyDistribution> faster = left < right ? baseline : candidate;
-        bool isKnown = double.IsFinite(left + right)
-            && faster.All(run => double.IsFinite(LatencyDistribution.Pooled([run], perMille)));
-        if (!isKnown)
+        // The lower bound of an infinite percentile flatters its side, which is harmless only for the slower one.
+        double change = Math.Log(LowerBound(candidate, perMille) / LowerBound(baseline, perMille));
+        IReadOnlyList<LatencyDistribution> faster = change > 0 ? baseline : candidate;
+        if (faster.Any(run => double.IsInfinity(LatencyDistribution.Pooled([run], perMille))))
         {
             return new PooledTail(left, right, Change: null);
         }
 
         int pairs = baseline.Count;
         double error = StandardError(baseline, candidate, perMille);
-        PairedChange change = new(Math.Log(right / left), error, Weight: pairs / 2.0, Freedom: pairs - 1);
-        return new PooledTail(left, right, change);
+        return new PooledTail(left, right, new PairedChange(change, error, Weight: pairs / 2.0, Freedom: pairs - 1));
     }
+
+    private static double LowerBound(IReadOnlyList<LatencyDistribution> runs, int perMille) =>
+        Math.Min(LatencyDistribution.Pooled(runs, perMille), runs.Max(run => run.MaxMicros));
 
     private static double StandardError(
         IReadOnlyList<LatencyDistribution> baseline, IReadOnlyList<LatencyDistribution> candidate, int perMille)
@@ -42,17 +42,14 @@ public static class TailPooling
         for (int i = 0; i < Resamples; i++)
         {
             int[] drawn = [.. Enumerable.Range(0, pairs).Select(_ => random.Below(pairs))];
-            resampled[i] = Math.Log(LowerBound(candidate, drawn) / LowerBound(baseline, drawn));
+            resampled[i] = Math.Log(Percentile(candidate, drawn) / Percentile(baseline, drawn));
         }
 
         // A bootstrap of n values understates their variance by (n - 1) / n.
         double mean = resampled.Average();
         return Math.Sqrt(resampled.Average(each => (each - mean) * (each - mean)) * pairs / (pairs - 1));
 
-        double LowerBound(IReadOnlyList<LatencyDistribution> side, int[] drawn)
-        {
-            LatencyDistribution[] runs = Array.ConvertAll(drawn, pair => side[pair]);
-            return Math.Min(LatencyDistribution.Pooled(runs, perMille), runs.Max(run => run.MaxMicros));
-        }
+        double Percentile(IReadOnlyList<LatencyDistribution> side, int[] drawn) =>
+            LowerBound(Array.ConvertAll(drawn, pair => side[pair]), perMille);
     }
 }

@@ -41,11 +41,10 @@ public sealed record MetricOutcome(
     public double Margin { get; init; }
 
     /// <summary>
-    /// True if there is no ratio because so many operations failed that a run's latency is infinite. The verdict then
-    /// counts such runs.
+    /// True if a run's latency is infinite because too many operations failed. There is then no ratio, and the verdict
+    /// counts such runs, or rests on a bound of the pooled tail.
     /// </summary>
-    public bool HasNoAnswer =>
-        Ratio is null && Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
+    public bool HasNoAnswer => Metric.Baseline.Concat(Metric.Candidate).Contains(double.PositiveInfinity);
 
     /// <summary>The evidence required for a change to be significant.</summary>
     public double Needed { get; init; } = 1;

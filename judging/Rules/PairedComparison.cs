@@ -53,10 +53,25 @@ public static class PairedComparison
         return Array.ConvertAll(outcomes, o => o switch
         {
             { Metric.IsCounted: true } => o with { Verdict = JudgeCounted(o) },
-            { HasNoAnswer: true } => o with { Verdict = JudgeUnanswered(o, rules) },
             _ when IsProven(o) => o,
-            _ => Judge(o, o.Metric.AlphaWeight / weights[o.Metric.IsPrimary].Sum(), rules),
+            { HasNoAnswer: true, Metric.Pooled.Change: not null }
+                when Tested(o) is { IsCertain: true } byBound
+                    && Math.Abs(o.Change.Mean) >= MinChange(o, o.Pairs) => byBound,
+            { HasNoAnswer: true } => o with { Verdict = JudgeUnanswered(o, rules) },
+            _ => Tested(o),
         });
+
+        MetricOutcome Tested(MetricOutcome open)
+        {
+            MetricOutcome judged = Judge(open, open.Metric.AlphaWeight / weights[open.Metric.IsPrimary].Sum(), rules);
+
+            // A verdict that rests on the share of other metrics is no more certain than they are.
+            IEnumerable<double> before =
+                from other in outcomes
+                where IsProven(other) && other.Metric.IsPrimary == open.Metric.IsPrimary
+                select other.AdjustedPValue;
+            return judged with { AdjustedPValue = before.Append(judged.AdjustedPValue).Max() };
+        }
     }
 
     /// <summary>Judges each pair separately. Returns their common verdict, or inconclusive if they disagree.</summary>
@@ -102,9 +117,8 @@ public static class PairedComparison
         }
 
         bool areFinite = pairs.All(p => double.IsFinite(p.Baseline + p.Candidate));
-        bool arePositive = areFinite && pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
-        bool ratios = arePositive || metric.Pooled?.Change is not null;
-        PairedValue[] values = arePositive
+        bool ratios = areFinite && pairs.All(p => p is { Baseline: > 0, Candidate: > 0 });
+        PairedValue[] values = ratios
             ? [.. pairs.Select(p =>
                 new PairedValue(PlatformMath.Log(p.Baseline), PlatformMath.Log(p.Candidate), p.Seed))]
             : pairs;

@@ -170,10 +170,8 @@ internal sealed class CellFigures
 
     private Panel Cost(SweepMetric metric)
     {
-        double[][] samples = [.. points.Select(point => point.Values(metric))];
+        double[][] samples = [.. points.Select(point => Samples(point, metric))];
         double?[] means = [.. points.Select(point => model.ValueOf(point, metric))];
-
-        // A pooled mean comes from more runs than the panel shows, and so may lie outside their range.
         IEnumerable<double> shown = samples.SelectMany(sample => sample).Concat(means.OfType<double>());
         Axis x = WithFewTicks(SweepCharts.ValueAxis(metric.Metric, shown));
         List<Mark> marks = [];
@@ -200,6 +198,15 @@ internal sealed class CellFigures
             X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
             Height = 38 * points.Length, LeftPadding = 18, Marks = marks,
         };
+    }
+
+    /// <summary>To a store without a primary, all kills are one event, whose mean is in both rows.</summary>
+    private double[] Samples(ComparedPoint point, SweepMetric metric)
+    {
+        bool isPooled = metric.Metric is { IsStall: true, KillsLeader: not null }
+            && point.InCell is { Rules.IsJudgedOnce: true } && !point.Runs[0].Run.Manifest.SystemFacts.HasLeader;
+        var stalls = model.Metrics.Where(row => row.Metric is { IsStall: true, KillsLeader: not null });
+        return isPooled ? [.. stalls.SelectMany(point.Values)] : point.Values(metric);
     }
 
     /// <summary>Thins the ticks of a narrow X axis, and drops those whose label would be cut off at an edge.</summary>

@@ -51,15 +51,22 @@ internal static class ComparisonNotes
             Kills(model),
             LoadText.GainsWhileDown(model),
             PerByteMetrics.Note(model.Runs),
-            KeyRows.HasUnequalData(model)
-                ? "The faster side ended with another amount of data, which its memory includes. So the memory for the data is left out; compare it at a fixed --rate."
-                : null,
+            UnequalData(model),
             KeyRows.Headline(model).Any(row => row.Key == Metrics.DataMemory)
                 ? "Memory for the data is the growth of all nodes since they were empty; the rest is mostly their runtime."
                 : null,
             .. plan.HasSizes ? PredictionText.Notes(model) : [],
         ];
         return notes.OfType<string>().Distinct();
+    }
+
+    private static string? UnequalData(ComparisonModel model)
+    {
+        int[] cells = [.. from point in model.Points where point.Pair is { HasUnequalData: true } select point.Cell];
+        IEnumerable<string> names = cells.Distinct().Select(cell => ComparisonText.CellName(model.Plan, cell));
+        string where = model.Plan.Axes is [] ? "" : $" with {Units.List(names)}";
+        return cells.Length == 0 ? null
+            : $"The sides ended with different amounts of data{where}, so the memory for the data is not compared; use a fixed --rate for that.";
     }
 
     public static IEnumerable<string> Method(ComparisonModel model)

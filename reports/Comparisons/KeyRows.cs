@@ -23,8 +23,9 @@ internal static class KeyRows
     public static IEnumerable<SweepMetric> OfStates(ComparisonModel model) =>
         model.Metrics.Where(row => row.Metric.State is not null);
 
-    /// <summary>Returns true if the memory for the data would charge a faster store for its extra inserts.</summary>
-    public static bool HasUnequalData(ComparisonModel model) => model.Pairs.Any(pair => pair.HasUnequalData);
+    /// <summary>Returns true if the sides hold different amounts of data in every cell.</summary>
+    public static bool HasUnequalData(ComparisonModel model) =>
+        model.Pairs.Count > 0 && model.Pairs.All(pair => pair.HasUnequalData);
 
     /// <summary>Returns a row's importance for an answer that has no space for all. Lower is more important.</summary>
     public static int RankOf(Metric metric) => metric switch

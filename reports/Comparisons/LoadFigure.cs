@@ -227,7 +227,7 @@ internal sealed class LoadFigure
         if (Points.Any(point => point.Load.Rate is not null))
         {
             yield return IsOfStages
-                ? "Each point is a fixed rate for under a second, and its latencies are those of the answered operations. The grey bar is the rate of the table."
+                ? "Each point is a fixed rate for under a second, and its latencies are those of the answered operations. The grey bar is the rate of the table, whose other runs may differ. The table's peak is that of a closed loop, which can be higher."
                 : "Rates are the offered load.";
         }
 

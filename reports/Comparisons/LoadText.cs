@@ -46,7 +46,7 @@ internal static class LoadText
     /// <summary>Gives the rate of the table as a share of the lowest peak. Returns null if no peak is known.</summary>
     public static string? ShareOfPeak(ComparisonModel model)
     {
-        SweepMetric? peak = KeyRows.Headline(model).FirstOrDefault(row => row.Metric.Round.Load.IsAtPeak);
+        SweepMetric? peak = PeakOf(model);
         (int Cell, double Rate, double Share)[] loads =
         [
             .. from cell in peak is null ? [] : model.Cells
@@ -60,8 +60,8 @@ internal static class LoadText
             return null;
         }
 
-        IEnumerable<string> shares = loads.Select(load =>
-            $"{Share(load.Share)} with {CellWords(model, load.Cell)} ({Units.Rate(load.Rate)})");
+        IEnumerable<string> shares =
+            loads.Select(load => $"{Share(load.Share)}{With(model, load.Cell)} ({Units.Rate(load.Rate)})");
         return $"The load, as a share of the {(model.Plan.Sides.Count > 2 ? "slowest" : "slower")} store's peak, was {Units.List(shares)}.";
 
         static string Share(double share) => share < 0.01 ? "under 1 %" : Units.WholePercent(share);
@@ -83,7 +83,7 @@ internal static class LoadText
         let rates = RatesWon(model.Plan, sides.Loser, sides.Winner, row.Metric.Latency!.Operation).ToArray()
         where rates.Length > 0
         let runs = point.Runs.Count(run => run is { Counts: true, Run.Round.Load.IsCurve: true })
-        select $"The winner changes with the load: with {CellWords(model, point.Cell)}, {model.Plan.Sides[sides.Loser.Side]} "
+        select $"The winner changes with the load{With(model, point.Cell)}: {model.Plan.Sides[sides.Loser.Side]} "
             + $"has the lower median {row.Metric.Latency!.Operation} latency at {Units.List(rates.Select(rate => Units.Rate(rate)))}"
             + $" ({Units.Count(runs, "run")}).";
 
@@ -93,11 +93,14 @@ internal static class LoadText
         SweepMetric? healthy = model.Find(RoundMetrics.BestGoodput);
         SweepMetric? down = model.Find(RoundMetrics.BestGoodputDown);
         string[] inGoodput = Sides(point =>
-            (healthy is not null && down is not null
-                && model.ValueOf(point, down) > CpuSharing.MinGain * model.ValueOf(point, healthy))
+            Best(point, down) > CpuSharing.MinGain * Best(point, healthy, PeakOf(model))
             || GainsInMostRuns(point, isPaced: false));
         string[] inLatency = Sides(point => GainsInMostRuns(point, isPaced: true));
         return inGoodput.Length + inLatency.Length == 0 ? null : SharedCpuText.Gain(inGoodput, inLatency);
+
+        // One short pass may miss the healthy peak, and so show a gain that is none.
+        double? Best(ComparedPoint point, params SweepMetric?[] metrics) =>
+            metrics.OfType<SweepMetric>().Max(metric => model.ValueOf(point, metric));
 
         string[] Sides(Func<ComparedPoint, bool> gains) =>
         [
@@ -120,6 +123,12 @@ internal static class LoadText
             return 2 * runs.Count(CpuSharing.GainsWhileDown) > runs.Length;
         }
     }
+
+    private static SweepMetric? PeakOf(ComparisonModel model) =>
+        KeyRows.Headline(model).FirstOrDefault(row => row.Metric.Round.Load.IsAtPeak);
+
+    private static string With(ComparisonModel model, int cell) =>
+        model.Plan.Axes is [] ? "" : $" with {CellWords(model, cell)}";
 
     private static string CellWords(ComparisonModel model, int cell) =>
         (model.Plan.VariesOnlyWorkload ? "workload " : "") + ComparisonText.CellName(model.Plan, cell);

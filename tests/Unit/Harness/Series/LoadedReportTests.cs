@@ -45,7 +45,9 @@ public sealed class LoadedReportTests : IDisposable
         var kills = loaded.SelectMany(run => run.CompileFaults().Faults);
         Assert.Equal(2_300_000_000, kills.Select(kill => kill.HealAtNanos - kill.AtNanos).Distinct().Single());
         Assert.Matches(@"as a share of the slower store's peak, was (49|50|51) % with workload a \([45],\d00/s\) and", Output);
-        Assert.Matches(@"The winner changes with the load: with workload a, ECC has the lower median read latency at \d+/s", Output);
+        Assert.Matches(@"The winner changes with the load with workload a: ECC has the lower median read latency at \d+/s", Output);
+        var own = Regex.Replace(File.ReadAllText(Path.Combine(DirectoryPath, "a", "compare.txt")), @"\s+", " ");
+        Assert.Matches(@"was (49|50|51) % \([45],\d00/s\)\. The winner changes with the load: ECC", own);
         Assert.Contains("With nodes down, Raft and ECC had a higher goodput, probably", Output, StringComparison.Ordinal);
     }
 
@@ -194,7 +196,15 @@ public sealed class LoadedReportTests : IDisposable
             Seconds = 2, Kills = run.Faults.Request.IsEmpty ? 0 : 1, Strategy = run.System.Name,
             Slowness = run.System.Name == "ecc" ? 2 : 1, Rate = run.Load.Shape.FixedRate ?? PeakOf(run),
         };
-        _runs.Samples = run => [.. run.Nodes.Select(row => row with { Role = RoleOf(row) })];
+
+        // The table of states counts the bytes in use, as the main table does, and not those that are allocated.
+        _runs.Samples = run =>
+        [
+            .. run.Nodes.Select(row => row with
+            {
+                Role = RoleOf(row), StoreUsedBytes = row.StoreTotalBytes, StoreTotalBytes = 2 * row.StoreTotalBytes,
+            }),
+        ];
         _runs.Change = summary => summary with
         {
             Stages = _runs.Made[^1].Context.Round.Load.IsCurve ? [.. StagesOf(_runs.Made[^1])] : null,

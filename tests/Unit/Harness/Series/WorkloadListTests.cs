@@ -147,7 +147,8 @@ public sealed class WorkloadListTests : IDisposable
 
         var pair = new ComparisonModel(saved.Plan, saved.Runs, new ComparisonRules()).Pairs[0];
 
-        var families = pair.Outcomes.Where(outcome => !outcome.Metric.IsCounted)
+        // A proven change has passed its share on.
+        var families = pair.Outcomes.Where(outcome => !outcome.Metric.IsCounted && !outcome.IsCertain)
             .ToLookup(outcome => RoundMetrics.ChoosesStore(pair.MetricOf(outcome), pair.Baseline[0]));
         Assert.Equal(0.05, families[true].Sum(outcome => 1 / outcome.Needed), 6);
         Assert.Equal(0.05, families[false].Sum(outcome => 1 / outcome.Needed), 6);

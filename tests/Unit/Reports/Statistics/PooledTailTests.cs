@@ -59,10 +59,10 @@ public sealed class PooledTailTests
 
     [Theory]
     [InlineData(10, 3, true)]
-    [InlineData(10, 20, false)]
+    [InlineData(10, 20, true)]
     [InlineData(0.1, 3, false)]
-    public void A_run_with_failures_leaves_a_ratio_only_if_its_side_is_slower_and_has_a_pooled_tail(
-        double factor, int failed, bool hasRatio)
+    public void A_run_with_failures_leaves_no_ratio_and_a_verdict_only_if_its_side_is_slower_anyway(
+        double factor, int failed, bool isWorse)
     {
         LatencyDistribution[] baseline = [.. Enumerable.Repeat(Run(1), 6)];
         LatencyDistribution[] candidate = [Run(factor, failed), .. Enumerable.Repeat(Run(factor), 5)];
@@ -72,8 +72,8 @@ public sealed class PooledTailTests
 
         var outcome = PairedComparison.Compare([metric], new ComparisonRules { IsJudgedOnce = true }).Single();
 
-        Assert.Equal(hasRatio ? MetricVerdict.Worse : MetricVerdict.Inconclusive, outcome.Verdict);
-        Assert.Equal(hasRatio, !outcome.HasNoAnswer);
+        Assert.Equal(isWorse ? MetricVerdict.Worse : MetricVerdict.Inconclusive, outcome.Verdict);
+        Assert.Null(outcome.PlainInterval);
         Assert.Equal(failed == 20 ? double.PositiveInfinity : 100 * factor, outcome.CandidateValue!.Value, factor);
 
         static double? P99(LatencyDistribution run) => LatencyDistribution.Pooled([run], 990);

@@ -53,7 +53,8 @@ public sealed class MemoryGrowthTests
     {
         Manifest manifest = new FakeRun { Seconds = 1 }.Build().Manifest with
         {
-            WorkloadProperties = properties.Split(' ').Select(each => each.Split('=')).ToDictionary(p => p[0], p => p[1]),
+            WorkloadProperties = properties.Split(' ').Select(each => each.Split('='))
+                .ToDictionary(p => p[0], p => p[1]),
         };
 
         Assert.Equal(bytes, PerByteMetrics.ValueBytes(manifest));
