@@ -233,6 +233,12 @@ internal sealed class Cluster : IStartedCluster
         await sampled.CheckSilenceAsync(cancel);
         var status = _said[node] = await QuickStatusAsync(node, cancel);
         var use = Site.IsRemote ? status?.Use ?? default : sampled.Running?.Sample() ?? default;
+        if (sampled.Running is { HasOldSamples: true } && Options.System.BuiltIn is not null)
+        {
+            // The host's figure is no substitute if the node is silent, since a lower one would look like a restart.
+            use = use with { CpuSeconds = status?.Use.CpuSeconds };
+        }
+
         if (use.DiskWriteBytes is null && status?.Use is { } reported)
         {
             use = use with { DiskReadBytes = reported.DiskReadBytes, DiskWriteBytes = reported.DiskWriteBytes };

@@ -98,6 +98,9 @@ internal interface IRunningNode
     /// <summary>Returns the node's resource usage since it was last started. Thread-safe.</summary>
     NodeUse Sample() => default;
 
+    /// <summary>True if a sample may be seconds old, which is longer than a short round.</summary>
+    bool HasOldSamples => false;
+
     Task<string> LastLogLineAsync();
 
     /// <summary>Returns the last few hundred log lines if the host has them, or else the last line.</summary>

@@ -56,6 +56,8 @@ internal sealed class RunningContainer : IRunningNode
     /// <summary>True if the disk bytes of the container's processes are readable, not only its cgroup's.</summary>
     public bool CountsBufferedWrites => _resources is ControlGroup { HasProcessCounters: true };
 
+    public bool HasOldSamples => _resources is EngineStats;
+
     /// <summary>True if samples omit disk bytes, because the node's status has a better count.</summary>
     public bool ReportsOwnDiskBytes { get; set; }
 

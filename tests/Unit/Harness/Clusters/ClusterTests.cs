@@ -141,6 +141,18 @@ public sealed class ClusterTests
         Assert.True(_host.IsDisposed);
     }
 
+    [Theory]
+    [InlineData(true)]
+    [InlineData(false)]
+    public async Task A_built_in_node_gives_its_own_CPU_time_where_the_samples_of_its_host_are_old(bool areOld)
+    {
+        _host.HasOldSamples = areOld;
+        _host.Says = _ => new() { ["cpu_micros"] = "1234000000" };
+        await using var cluster = await StartAsync();
+
+        Assert.Equal(areOld, (await cluster.SampleAsync(0, Cancel)).CpuSeconds == 1234);
+    }
+
     [Fact]
     public async Task What_the_state_does_not_allow_is_refused()
     {

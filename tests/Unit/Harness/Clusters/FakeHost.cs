@@ -19,6 +19,8 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
     /// <summary>Leads while it serves; otherwise the lowest node that serves does.</summary>
     public int Leader { get; set; }
 
+    public bool HasOldSamples { get; set; }
+
     public bool IgnoresSigterm { get; set; }
 
     public int CodeAtSigterm { get; set; }
@@ -177,6 +179,8 @@ internal sealed class FakeHost(TimeProvider time) : INodeHost, INodeProbe
         }
 
         public NodeUse Sample() => new(CpuSeconds: Age.TotalSeconds / 10, RssBytes: 10_000_000);
+
+        public bool HasOldSamples => host.HasOldSamples;
 
         public Task<string> LastLogLineAsync() => Task.FromResult(host.LastLogLine);
     }
