@@ -102,6 +102,12 @@ public sealed record GateResult
             }
 
             // The digest covers only the file that is started.
+            if (Series.HasOwnClients)
+            {
+                yield return "Both sides have the same node program, so only their clients and the files that it loads can differ.";
+                yield break;
+            }
+
             bool areSourcesKnown = Baseline.Commit is not null && Candidate.Commit is not null;
             yield return areSourcesKnown && Baseline.Commit != Candidate.Commit
                 ? "Different sources gave the same program. Unless it loads the changed code from its own checkout, "

@@ -42,6 +42,9 @@ public sealed class GateSeries(double margin)
 
     public IReadOnlyList<Threshold> Thresholds { get; init; } = [];
 
+    /// <summary>True if each build runs its own client, whose CPU time is then judged too.</summary>
+    public bool HasOwnClients { get; init; }
+
     public PairedSamples Samples => new(metrics, [.. AllChecks.Select(check => check.Samples)])
     {
         Discarded = [.. attempts.Where(attempt => attempt.IsDiscarded).Select(attempt => attempt.AsDiscarded)],
@@ -104,12 +107,14 @@ public sealed class GateSeries(double margin)
             baseline, candidate, Rules with { Method = Method }, PairedRuns.Labels(baseline, candidate),
             RoundKinds.OfGate);
 
-        // Total CPU comes last, because both builds use the same client, whose CPU time only dilutes a change.
+        // Total CPU comes last, because the client's CPU time dilutes a change in the nodes.
         PairedMetric[] enabled =
         [
             .. from outcome in Model.Outcomes
-               let own = MarginOf(Model.MetricOf(outcome))
+               let metric = Model.MetricOf(outcome)
+               let own = MarginOf(metric)
                where outcome.Metric.IsPrimary && double.IsFinite(own)
+               where HasOwnClients || (metric.Parent ?? metric).Key != Metrics.GeneratorCpu
                orderby outcome.Metric.Key == Metrics.TotalCpu
                select outcome.Metric with { Margin = own, NoiseRatio = null },
         ];

@@ -77,10 +77,10 @@ public static class RoundKinds
     public static IReadOnlyList<RoundKind> OfGate { get; } =
     [
         Trial with { Calibrates = true },
-        Main with { Load = new() { Grows = true }, Metrics = RoundMetrics.OfMainAndDegraded },
+        Main with { Load = new() { Grows = true }, Metrics = GateMetrics.OfMain },
         new(new(Failovers.Name, Weight: 2), Failovers.Words)
         {
-            Faults = RoundFaults.Replicas, Checks = CheckScope.FollowerKill, Metrics = RoundMetrics.WithKills,
+            Faults = RoundFaults.Replicas, Checks = CheckScope.FollowerKill, Metrics = GateMetrics.WithKills,
         },
 
         // Elections take a random time. One pair can hide a failover that takes twice as long, and three are needed
@@ -94,8 +94,7 @@ public static class RoundKinds
         },
         new(new(Peak.Name, Weight: 2), Peak.Words)
         {
-            Load = new() { IsAtPeak = true, Grows = true },
-            Metrics = round => RoundMetrics.AtPeak(round, "saturated", "saturated"),
+            Load = new() { IsAtPeak = true, Grows = true }, Metrics = GateMetrics.AtPeak,
         },
 
         // Many threads make these rounds noisy, so their metrics have no target precision.

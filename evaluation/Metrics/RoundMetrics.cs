@@ -56,17 +56,6 @@ internal static class RoundMetrics
     public static IEnumerable<Metric> OfMain(RoundRuns round) =>
         Metrics.For(round.Runs, round.Rules).Concat(round.HasKillRounds ? [] : OfFaultsIn(round));
 
-    /// <summary>Adds the medians with a node down, if <c>--duration</c> or a threshold keeps the kills here.</summary>
-    public static IEnumerable<Metric> OfMainAndDegraded(RoundRuns round)
-    {
-        Metric[] main = [.. OfMain(round)];
-        bool hasFaults = !round.HasKillRounds && round.Runs.Any(run => run.Faults.Count > 0);
-        return main.Concat(
-            from metric in main
-            where hasFaults && metric.IsPrimary && metric.Latency?.Point == LatencyPoint.P50
-            select Degraded(metric) with { Precision = null });
-    }
-
     /// <param name="goodput">The label of the goodput, or null for the usual one.</param>
     public static IEnumerable<Metric> AtPeak(RoundRuns round, string prefix, string label, string? goodput = null) =>
         from metric in Metrics.For(round.Runs)
@@ -162,7 +151,8 @@ internal static class RoundMetrics
     private static IEnumerable<Metric> OfFaultsIn(RoundRuns round) =>
         OfFaults.Where(metric => round.Runs.Any(run => metric.Value(run) is not null));
 
-    private static Metric Degraded(Metric metric)
+    /// <summary>Limits a latency to the time in which the cluster has adapted to the loss of nodes.</summary>
+    public static Metric Degraded(Metric metric)
     {
         (string operation, LatencyPoint point) = metric.Latency!;
         return Variant(metric, PhaseNames.Degraded, PhaseNames.Degraded) with
@@ -250,7 +240,8 @@ internal static class RoundMetrics
             kill.CaughtUpNs - analysis.Run.Faults.FirstOrDefault(row => row.Id == kill.Id)?.HealRequestedNs;
     }
 
-    private static Metric Variant(Metric metric, string prefix, string label) => metric with
+    /// <summary>Derives the metric of another kind of round.</summary>
+    public static Metric Variant(Metric metric, string prefix, string label) => metric with
     {
         Key = $"{prefix}_{metric.Key}", Name = $"{prefix}-{metric.Name}", Label = $"{metric.Label}, {label}",
         Parent = metric, Limit = null,

@@ -153,6 +153,7 @@ internal class LoadSource : IAsyncDisposable
     {
         SystemName = store.System.Source.Path is { } file ? Path.GetFullPath(file) : store.System.Name,
         Description = store.System.Source.PortableText,
+        ProgramWithClient = store.System.ProgramWithClient,
         Settings = KnownSystems.Options.Where(option => store.Settings.Said(option) is not null)
             .ToDictionary(option => option.Key, option => store.Settings.Said(option)!),
         Client = client,

@@ -19,11 +19,30 @@ internal abstract class OwnNodeSystem : SystemDescription
         OnAttach = AttachRule.MustAgree,
     };
 
+    private string? _programWithClient;
+
+    public override string? ProgramWithClient => _programWithClient;
+
     public override NodeLauncher Launcher => field ??= new OwnNodeLauncher(this);
 
     public override SystemClient Client =>
-        new((options, settings, _) => KvClients.Connect(options with { UsesGrpc = settings[Transport] == "grpc" }));
+        new((options, settings, _) => Connect(options with { UsesGrpc = settings[Transport] == "grpc" }));
+
+    public override SystemDescription WithProgram(string? other)
+    {
+        if (other is null || !BuildClient.IsBeside(other))
+        {
+            return this;
+        }
+
+        var copy = (OwnNodeSystem)MemberwiseClone();
+        copy._programWithClient = other;
+        return copy;
+    }
 
     public override INodeProbe CreateProbe(IReadOnlyList<NodePlace> places, string? certificates = null) =>
         new GrpcNodeProbe(certificates);
+
+    private IKvClient Connect(KvClientOptions options) =>
+        _programWithClient is { } program ? BuildClient.Connect(program, options) : KvClients.Connect(options);
 }

@@ -91,10 +91,12 @@ internal abstract class SystemDescription
         Task.FromResult<(SystemDescription, string)?>(null);
 
     /// <summary>
-    /// Returns a copy that runs a different node program. Built-in stores return themselves, because their program is
-    /// configured separately.
+    /// Returns a copy for a different node program, which uses the client that was built with it, if there is one.
     /// </summary>
     public virtual SystemDescription WithProgram(string? other) => this;
+
+    /// <summary>The node program whose build also gives the client, or null if the client is the usual one.</summary>
+    public virtual string? ProgramWithClient => null;
 
     /// <summary>Returns a copy whose client translates the addresses that the servers announce.</summary>
     public virtual SystemDescription Reaching(Func<string, string> announced) => this;

@@ -30,10 +30,8 @@ internal sealed record GateCoverage(
             return new([], [], gate.Unmeasured);
         }
 
-        ILookup<bool, MetricGroup> isRuledOut = gate.Deciding
-            .GroupBy(o => (model.MetricOf(o).Topic, Condition: ConditionOf(model.MetricOf(o))))
-            .Select(same => new MetricGroup(same.Key.Topic, same.Key.Condition, [.. same]))
-            .ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
+        ILookup<bool, MetricGroup> isRuledOut =
+            Groups(gate.Deciding, model).ToLookup(same => same.Outcomes.All(o => o.RulesOutRegression));
         CheckOutcome[] checks = [.. gate.Series.Checks.Where(check => check.State is not null)];
         IEnumerable<string> leaks = checks.Where(check => check.State == FailState.Kept).SelectMany(HiddenLeaks);
         return new(
@@ -41,6 +39,26 @@ internal sealed record GateCoverage(
             [.. Unbounded(isRuledOut[false]), .. checks.Where(check => !IsClean(check)).Select(Doubt), .. leaks],
             [.. Missing(gate.Series, model), .. gate.Unmeasured]);
     }
+
+    /// <summary>Groups metrics by topic. A latency names its operations, unless it holds for all of them.</summary>
+    private static IEnumerable<MetricGroup> Groups(IEnumerable<MetricOutcome> outcomes, PairedRuns model)
+    {
+        int kinds = model.Baseline.SelectMany(run => run.Total).DistinctBy(each => each.Operation).Count();
+        return
+            from outcome in outcomes
+            let metric = model.MetricOf(outcome)
+            let isApart = metric.Latency is not null && outcome.RulesOutRegression
+            group outcome by (metric.Topic, Condition: ConditionOf(metric), isApart) into same
+            let operations = OperationsOf(same.Select(model.MetricOf))
+            let scope = operations.Length == 0 || operations.Length >= kinds ? "" : $" of {Units.List(operations)}"
+            select new MetricGroup(same.Key.Topic + scope, same.Key.Condition, [.. same]);
+    }
+
+    private static string[] OperationsOf(IEnumerable<Metric> metrics) =>
+    [
+        .. OperationWords.Sorted(metrics.Select(metric => metric.Latency?.Operation).OfType<string>())
+            .Select(OperationWords.Plural),
+    ];
 
     private static string ConditionOf(Metric metric) => metric.IsDegraded ? " with a node down" : metric.Round.Words;
 
@@ -137,6 +155,11 @@ internal sealed record GateCoverage(
         if (Lacks(MetricOptions.Connections, metric => metric.Round.Load.HasManyConnections))
         {
             yield return "many connections";
+        }
+
+        foreach (IGrouping<string, Metric> rare in model.Metrics.Where(GateMetrics.IsOfRarerKind).GroupBy(m => m.Topic))
+        {
+            yield return $"{rare.Key} of {Units.List(OperationsOf(rare))} (too few operations; raise --rate)";
         }
 
         if (series.Unanswered.Any())

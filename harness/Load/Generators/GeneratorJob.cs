@@ -20,6 +20,9 @@ internal sealed record GeneratorJob
     /// </summary>
     public string? Description { get; init; }
 
+    /// <summary>The node program whose build also gives the client, or null if the client is the usual one.</summary>
+    public string? ProgramWithClient { get; init; }
+
     /// <summary>The values of the store-specific options, by key.</summary>
     public required IReadOnlyDictionary<string, string> Settings { get; init; }
 

@@ -55,17 +55,18 @@ internal static class GateExecutor
     }
 
     /// <summary>
-    /// Returns a passing result for identical node sources. Both sides use the same harness, so nothing else can
-    /// differ.
+    /// Returns a passing result for identical sources of the nodes and their client. Both sides use the same harness,
+    /// so nothing else can differ.
     /// </summary>
     private static GateResult Same(GateOptions options, GateBuild baseline, GateBuild candidate) =>
-        Begin(options, baseline, candidate) with
+        Begin(options, baseline, candidate, hasOwnClients: true) with
         {
             Reason = "the nodes' source files are unchanged, and harness changes affect both sides equally",
             NotCounted = "nothing was built",
         };
 
-    private static GateResult Begin(GateOptions options, GateBuild baseline, GateBuild candidate) => new()
+    private static GateResult Begin(
+        GateOptions options, GateBuild baseline, GateBuild candidate, bool hasOwnClients) => new()
     {
         Verdict = GateVerdict.Passed,
         Store = options.Run.System.Facts.Title,
@@ -74,9 +75,9 @@ internal static class GateExecutor
         Candidate = candidate,
         Series = new GateSeries(options.Allowed)
         {
-            Margins = options.AllowedCosts, Thresholds = options.Run.Thresholds.All,
+            Margins = options.AllowedCosts, Thresholds = options.Run.Thresholds.All, HasOwnClients = hasOwnClients,
         },
-        Unmeasured = [.. SharedParts(options.Run.System)],
+        Unmeasured = [.. SharedParts(options.Run.System, hasOwnClients)],
         Allowed = options.Allowed,
         BudgetSeconds = options.BudgetNanos / 1e9,
         Seconds = 0,
@@ -85,15 +86,18 @@ internal static class GateExecutor
     /// <summary>
     /// Lists the code and files shared by the baseline and the candidate. The gate cannot detect regressions in them.
     /// </summary>
-    private static IEnumerable<string> SharedParts(SystemDescription system)
+    private static IEnumerable<string> SharedParts(SystemDescription system, bool hasOwnClients)
     {
-        if (system.File is not { } store)
+        if (!hasOwnClients && system is { BuiltIn: not null } or { File.Build.Client: not null })
         {
             var encodes = system.Facts.Redundancy == Redundancy.ErasureCoding;
-            return [$"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (both use the harness's)"];
+            yield return $"the speed of each build's own client{(encodes ? ", which encodes the values" : "")} (a given program has none beside it)";
         }
 
-        return StoreBuilds.SharedPaths(store).Select(path => $"changes to {path} (both sides share it)");
+        foreach (var path in system.File is { } store ? StoreBuilds.SharedPaths(store) : [])
+        {
+            yield return $"changes to {path} (both sides share it)";
+        }
     }
 
     private static async Task<GateResult> CompareAsync(GateOptions options, Builds builds, RunSeries series)
@@ -107,7 +111,9 @@ internal static class GateExecutor
         baseline = baseline with { Digest = baseline.Digest ?? await DigestAsync(baseline) };
         candidate = candidate with { Digest = candidate.Digest ?? await DigestAsync(candidate) };
         series.StartBudget(options.BudgetNanos);
-        var findings = Begin(options, baseline, candidate);
+        var hasOwnClients =
+            new[] { baseline, candidate }.All(build => options.RunOf(build).System.ProgramWithClient is not null);
+        var findings = Begin(options, baseline, candidate, hasOwnClients);
         findings = options.Run.System.BuiltIn is not null ? await CountAsync(findings, options, series)
             : findings with { NotCounted = "only the built-in stores have them" };
         if (findings.Verdict == GateVerdict.Passed)
@@ -146,7 +152,15 @@ internal static class GateExecutor
                 return findings with { Verdict = GateVerdict.Void, Reason = reason };
             }
 
-            options = options with { Run = options.Run.With(options.Run.Spec.With(Flags.Rate, share.Of(peak))) };
+            var rate = share.Of(peak);
+            var spec = options.Run.Spec.With(Flags.Rate, rate);
+            spec = options.Run.Load.IsMaxLagChosen ? spec : spec.With(Flags.MaxLag, ComparedKills.MaxLagNanos);
+            options = options with { Run = options.Run.With(spec), IsInRealTime = true };
+            series.View.Note($"the baseline's peak is about {PeakSearch.Describe(peak)}, so the rate is {Units.Rate(rate.Peak)}");
+            findings = findings with
+            {
+                Setting = $"{findings.Setting}, {Units.Rate(rate.Peak)} ({Units.Three(share.Percent)} % of the baseline's peak)",
+            };
         }
 
         return await new GateRuns(options, findings, series).MakeAsync();

@@ -67,7 +67,8 @@ internal static class GateFiles
 
         return Write(tree.Root, spec, files) + $"\ncommit them with {options["system"]}" + (url is not null ? ""
             : $"\n{Archive} is a copy of this harness; to keep it out of the repository, publish it and pass its "
-                + "URL with --harness") + await IgnoredAsync(tree.Root, [.. files.Keys, options["system"]], cancel);
+                + "URL with --harness") + SecretsWarning(store)
+            + await IgnoredAsync(tree.Root, [.. files.Keys, options["system"]], cancel);
     }
 
     /// <summary>Returns a line on the files that <c>git add --all</c> would omit, or an empty string.</summary>
@@ -152,27 +153,60 @@ internal static class GateFiles
             """;
     }
 
+    private static List<string> SecretsOf(SystemFile store) =>
+    [
+        .. store.EnvironmentValues.Select(variable => variable.Key[Placeholders.Variable.Length..])
+            .Where(name => name is not ("HOME" or "PATH" or "USER")),
+    ];
+
+    private static string SecretsWarning(SystemFile store) => SecretsOf(store) is not [_, ..] names ? ""
+        : $"\nadd {Units.List(names)} to the repository's secrets; GitHub withholds those from forks and Dependabot, "
+            + "so the gate cannot run for their pull requests";
+
     /// <summary>
     /// Returns the step that runs the gate. GitHub expands a missing secret to an empty string, so a secret is exported
     /// only if it has a value. Otherwise the runner's own variable applies, or the harness reports it as unset.
     /// </summary>
     private static string GateStep(SystemFile store)
     {
-        const string command = $"harness gate --options {Options} --results \"$RUNNER_TEMP/gate\"";
-        var names = store.Variables.Keys.Select(name => name[Placeholders.Variable.Length..])
-            .Where(name => name is not ("HOME" or "PATH" or "USER")).ToList();
-        if (names.Count == 0)
-        {
-            return command;
-        }
-
+        var names = SecretsOf(store);
         string[] lines =
         [
-            "|",
-            .. names.Select(name => $"  if [ -n \"$SECRET_{name}\" ]; then export {name}=\"$SECRET_{name}\"; fi"),
-            "  " + command,
-            "env:",
+            "shell: bash",
+            .. names.Count == 0 ? [] : (string[])["env:"],
             .. names.Select(name => $"  SECRET_{name}: ${{{{ secrets.{name} }}}}"),
+            "run: |",
+            .. names.SelectMany(name => (string[])
+            [
+                $"  if [ -n \"$SECRET_{name}\" ]; then export {name}=\"$SECRET_{name}\"; fi",
+                $"  if [ -z \"${{{name}+set}}\" ]; then echo {name} >> \"$RUNNER_TEMP/missing-secrets\"; fi",
+            ]),
+            $"  harness gate --options {Options} --results \"$RUNNER_TEMP/gate\" 2>&1 | tee \"$RUNNER_TEMP/gate.log\"",
+        ];
+        return string.Join("\n        ", lines);
+    }
+
+    /// <summary>Returns the step that puts the cause into the job summary, which would otherwise stay empty.</summary>
+    private static string ExplainStep(SystemFile store)
+    {
+        string[] ofSecrets =
+        [
+            "    if [ -s \"$RUNNER_TEMP/missing-secrets\" ]; then",
+            "      printf '\\nThese secrets are empty: %s.\\n' \"$(paste -s -d ' ' \"$RUNNER_TEMP/missing-secrets\")\"",
+            "      echo 'GitHub gives no secrets to pull requests from forks or Dependabot. A maintainer can review the change,'",
+            "      echo \"and push it to a branch of this repository. Otherwise, add the secrets in the repository's settings.\"",
+            "    fi",
+        ];
+        string[] lines =
+        [
+            "if: failure()",
+            "run: |",
+            "  if ls \"$RUNNER_TEMP\"/gate/gate-*/gate.md > /dev/null 2>&1; then exit 0; fi",
+            "  {",
+            "    printf 'The gate could not run, so this says nothing about the change.\\n\\n'",
+            "    { tail -n 3 \"$RUNNER_TEMP/gate.log\" 2> /dev/null || echo 'An earlier step failed; see its log.'; } | sed 's/^/    /'",
+            .. SecretsOf(store).Count == 0 ? [] : ofSecrets,
+            "  } | tee -a \"$GITHUB_STEP_SUMMARY\"",
         ];
         return string.Join("\n        ", lines);
     }
@@ -204,7 +238,10 @@ internal static class GateFiles
                       {{{source}}} -C "$RUNNER_TEMP/testbed"
                       echo "$RUNNER_TEMP/testbed" >> "$GITHUB_PATH"
                   # If the build or the client needs more than the runner has, install it here.
-                  - run: {{{GateStep(store)}}}
+                  - name: Run the gate
+                    {{{GateStep(store)}}}
+                  - name: Explain why the gate could not run
+                    {{{ExplainStep(store)}}}
                   - uses: actions/upload-artifact@v7
                     if: always()
                     with:

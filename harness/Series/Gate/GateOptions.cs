@@ -22,6 +22,9 @@ internal sealed record GateOptions
     /// <summary>Path of a node program, an image, <c>git:REF</c>, or null for the current work tree.</summary>
     public string? Candidate { get; init; }
 
+    /// <inheritdoc cref="RoundPlan.IsInRealTime"/>
+    public bool IsInRealTime { get; init; }
+
     /// <summary>The time budget for comparing cost counters and executing runs. It excludes build time.</summary>
     public long BudgetNanos { get; init; }
 
@@ -135,7 +138,7 @@ internal sealed record GateOptions
         List<RoundKind> kinds = [.. RoundKinds.OfGate.Where(kind => kind.Option is null || IsOn(kind.Option))];
         return new([baseline, candidate], ["the baseline", "the candidate"], kinds)
         {
-            Soak = Soak, Connections = ManyConnections(),
+            Soak = Soak, Connections = ManyConnections(), IsInRealTime = IsInRealTime,
         };
     }
 

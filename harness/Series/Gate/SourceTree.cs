@@ -12,7 +12,7 @@ internal sealed class SourceTree
     private const string HeadTree = "HEAD^{tree}";
     private const string SubmoduleMode = "160000";
 
-    private static readonly string[] OfNodes = ["nodes", "Directory.*", "global.json"];
+    private static readonly string[] OfNodes = ["nodes", "clients/Abstractions", "Directory.*", "global.json"];
 
     // Exclude result directories by the timestamp in their names, since --results can put them anywhere.
     private static readonly string[] OfStore = [".", ":(exclude,glob)**/*[0-9]T[0-9][0-9][0-9][0-9][0-9][0-9]Z*/**"];

@@ -25,7 +25,7 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
     public bool AreImages { get; init; }
 
     /// <summary>
-    /// Returns the paths under <c>{here}</c> that are used to start the nodes, excluding the node program.
+    /// Returns the paths under <c>{here}</c> that are used to start the nodes and the client, except those built.
     /// </summary>
     public static IEnumerable<string> SharedPaths(SystemFile system)
     {
@@ -35,6 +35,7 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
             .. start.Sections.SelectMany(section => section.Texts), start.Shell ?? "",
             .. start.Sidecars.Values.SelectMany(words => words),
             .. system.Levels.Values.SelectMany(words => words),
+            .. system.Client.Arguments, system.Build?.Client is null ? ClientProgramOf(system) : "",
         ];
         return texts.SelectMany(text => HerePath().Matches(text)).Select(match => match.Value).Distinct();
     }
@@ -89,8 +90,12 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
         var first = given ?? await BuildAsync(tree, sources[0], cancel);
         var checkout = given is null ? _checkouts[^1].Path : null;
         var files = await ProgramFiles.RecordAsync(first.Program, checkout, cancel);
+        var client = system.Build!.ClientBeside(first.Program) is { } built
+            ? await ProgramFiles.RecordAsync(built, checkout, cancel) : null;
         var second = await BuildAsync(tree, sources[^1], cancel);
-        if (await files.FindReplacedAsync(cancel) is { } replaced)
+        var replaced = await files.FindReplacedAsync(cancel);
+        replaced ??= client is null ? null : await client.FindReplacedAsync(cancel);
+        if (replaced is not null)
         {
             var isProgram = ProgramFiles.DigestOf(first.Program) != first.Digest;
             var what = checkout is null ? replaced
@@ -103,6 +108,15 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
         }
 
         return given is null ? [first, second] : [second];
+    }
+
+    /// <summary>Spells a client that is found in the description's directory with <c>{here}</c>.</summary>
+    private static string ClientProgramOf(SystemFile system)
+    {
+        var named = system.Client.Program ?? "";
+        var found = named.Length == 0 || Placeholder().IsMatch(named) ? null : system.Find(named);
+        var here = Path.TrimEndingDirectorySeparator(system.Here) + Path.DirectorySeparatorChar;
+        return found?.StartsWith(here, StringComparison.Ordinal) == true ? "{here}/" + found[here.Length..] : named;
     }
 
     [GeneratedRegex("""\{here\}[^\s"':;,]*""")]
@@ -144,7 +158,7 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
                 && await tree.DiffersAsync(pattern, one.Commit, other.Commit, cancel);
             UsageException.ThrowIf(differs,
                 $"{path} differs between {one.Name} and {other.Name}, but both sides would use the work tree's copy; "
-                + "let build.program load it from its own checkout, or ignore the change with --force");
+                + "let build.program or build.client load it from its own checkout, or ignore the change with --force");
         }
     }
 
@@ -171,7 +185,9 @@ internal sealed partial class StoreBuilds(SystemFile system, string directory, s
             }
         }
 
-        return File.Exists(Path.Combine(checkout, build.Program)) ? null
-            : $"the build did not produce {build.Program}; build.program is relative to the repository root";
+        return Missing("program", build.Program) ?? Missing("client", build.Client);
+
+        string? Missing(string key, string? file) => file is null || File.Exists(Path.Combine(checkout, file)) ? null
+            : $"the build did not produce {file}; build.{key} is relative to the repository root";
     }
 }

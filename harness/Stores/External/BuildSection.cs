@@ -10,14 +10,31 @@ internal sealed record BuildSection : JsonSection
     [Key("The node executable that the build produces, relative to the root of the checkout.")]
     public required string Program { get; init; }
 
+    [Key("For 'exec' clients: the client executable that the build produces, relative to the root of the checkout. It replaces client.program.")]
+    public string? Client { get; init; }
+
+    /// <summary>Returns the client in the checkout that holds a program, or null if it has none.</summary>
+    public string? ClientBeside(string? program)
+    {
+        var inside = Path.DirectorySeparatorChar + Path.GetRelativePath(".", Program);
+        if (Client is null || program is null || !program.EndsWith(inside, StringComparison.Ordinal))
+        {
+            return null;
+        }
+
+        var client = Path.GetFullPath(Path.Join(program[..^inside.Length], Client));
+        return File.Exists(client) ? client : null;
+    }
+
     public override void Check(JsonPart part)
     {
         part["command"]?.Refuse(Command.Any(command => command.Count == 0), "must not contain an empty command");
-
-        // A program outside the checkout would be the same for the baseline and the candidate, so 'harness gate' would
-        // always pass.
-        part["program"]!.Refuse(
-            Path.IsPathRooted(Program) || Program.Split('/', '\\').Contains("..") || Placeholders.Names(Program).Any(),
-            "must be inside the checkout: use a path such as bin/mystore, without placeholders");
+        const string remedy = "must be inside the checkout: use a path such as bin/mystore, without placeholders";
+        part["program"]!.Refuse(IsOutside(Program), remedy);
+        part["client"]?.Refuse(Client is not null && IsOutside(Client), remedy);
     }
+
+    /// <summary>Such a file would be the same for both sides, so a gate would always pass.</summary>
+    private static bool IsOutside(string path) =>
+        Path.IsPathRooted(path) || path.Split('/', '\\').Contains("..") || Placeholders.Names(path).Any();
 }

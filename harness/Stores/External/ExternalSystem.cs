@@ -21,7 +21,10 @@ internal sealed class ExternalSystem(SystemFile file, string? program = null) : 
     {
         Program = program is not null ? file.Find(program) ?? program
             : new NodeValues(file, "", []).Command([file.Start.Program])[0],
+        Client = file.Build?.ClientBeside(program) is { } built ? file.Client with { Program = built } : file.Client,
     };
+
+    public override string? ProgramWithClient => File.Build?.ClientBeside(program) is null ? null : program;
 
     public override NodeLauncher Launcher => field ??= new DescribedLauncher(File);
 

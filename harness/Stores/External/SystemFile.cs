@@ -220,6 +220,7 @@ internal sealed record SystemFile : JsonSection
         }
 
         read.CheckNames(whole);
+        whole["build"]?["client"]?.Refuse(read.Client is { Kind.NeedsProgram: false }, "applies only to 'exec' clients");
         if (client is null && read.Client is { Kind.IsEmbedded: true })
         {
             read = read.AsEmbedded(whole);

@@ -39,6 +39,9 @@ internal static class GeneratorCommand
         job.RequireKey(context.Variables.GetValueOrDefault(IGeneratorPlaces.KeyVariable));
         var system = job.Description is { } text ? ExternalSystems.Restore(job.SystemName, text)
             : (SystemDescription)Flags.Strategy.Read(job.SystemName, context.DirectoryPath);
+        system = system.WithProgram(job.ProgramWithClient);
+        UsageException.ThrowIf(system.ProgramWithClient != job.ProgramWithClient,
+            $"the generator cannot reach the client that was built with {job.ProgramWithClient}; run without --generators");
         return system.WithClient(job.ClientSettings).Client.Connect(
             job.Client,
             KnownSystems.Options.Aggregate(

@@ -1,6 +1,7 @@
 using Testbed.Harness;
 using Testbed.Harness.Machine;
 using Testbed.Harness.Series.Gate;
+using Testbed.Harness.Stores;
 using Testbed.Tests.Unit.Results;
 
 namespace Testbed.Tests.Unit.Gates;
@@ -83,6 +84,9 @@ public sealed class SourceTreeTests : IDisposable
               </PropertyGroup>
             </Project>
             """);
+        File.WriteAllText(
+            Path.Combine(Directory.CreateDirectory(Path.Combine(root, "nodes", "Client")).FullName, "Testbed.Client.csproj"),
+            """<Project Sdk="Microsoft.NET.Sdk"><PropertyGroup><TargetFramework>net11.0</TargetFramework></PropertyGroup></Project>""");
         var program = Path.Combine(root, "nodes", "Node", "Program.cs");
         File.WriteAllText(program, "System.Console.WriteLine(1);");
         await CommitAsync(root);
@@ -94,12 +98,15 @@ public sealed class SourceTreeTests : IDisposable
         Directory.CreateDirectory(given);
         File.WriteAllText(Path.Combine(given, "testbed-node"), "");
         File.WriteAllText(Path.Combine(given, "testbed-node.dll"), "");
+        Directory.CreateDirectory(Path.Combine(given, "client"));
+        File.WriteAllText(Path.Combine(given, "client", "Testbed.Client.dll"), "");
         var cache = _temporary.In("cache");
         List<string> notes = [];
         var builds = new NodeBuilds(root, cache, notes.Add);
 
         var (built, other) = await builds.FindAsync("git:HEAD^1", given, Cancel);
         Assert.True(File.Exists(built.Program), built.Program);
+        Assert.True(BuildClient.IsBeside(built.Program));
         Assert.Equal(("jit", "jit"), (built.Kind, other.Kind));
         Assert.Equal(built, (await builds.FindAsync("git:HEAD^1", given, Cancel)).Baseline);
         Assert.Single(notes);
@@ -107,14 +114,19 @@ public sealed class SourceTreeTests : IDisposable
         var wrong = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", given, Cancel));
         Wording.Hold(wrong.Message[..wrong.Message.LastIndexOf(':')]);
         Assert.Single(Directory.GetDirectories(cache));
+
+        Directory.Delete(Path.Combine(given, "client"), recursive: true);
+        Assert.False(BuildClient.IsBeside((await builds.FindAsync("git:HEAD^1", given, Cancel)).Baseline.Program));
     }
 
     private async Task<string> RepositoryAsync()
     {
         var root = _temporary.In("repository");
-        Directory.CreateDirectory(Path.Combine(root, "nodes", "Node"));
-        foreach (var file in new[] { "nodes/Node/Testbed.Node.csproj", "Directory.Build.props", "global.json" })
+        string[] files =
+            ["nodes/Node/Testbed.Node.csproj", "clients/Abstractions/IKvClient.cs", "Directory.Build.props", "global.json"];
+        foreach (var file in files)
         {
+            Directory.CreateDirectory(Path.GetDirectoryName(Path.Combine(root, file))!);
             File.WriteAllText(Path.Combine(root, file), "");
         }
 

@@ -195,6 +195,75 @@ public sealed partial class StoreGateTests : IDisposable
         Assert.Equal(8, FootprintMeter.DataBytes([In("data")]));
     }
 
+    [Theory]
+    [Slow]
+    [InlineData(""" "program": "{here}/client" """)]
+    [InlineData(""" "program": "./client" """)]
+    [InlineData(""" "program": "sh", "arguments": ["{here}/client"] """)]
+    public async Task A_changed_client_that_both_sides_would_share_is_refused(string client)
+    {
+        await using var builds = BuildsOf(await ChangedClientAsync(client, Build));
+
+        var refusal = await Assert.ThrowsAsync<UsageException>(() => builds.FindAsync("git:HEAD", null, Cancel));
+
+        Assert.StartsWith("{here}/client differs", refusal.Message, StringComparison.Ordinal);
+    }
+
+    [Fact]
+    [Slow]
+    public async Task Each_side_runs_the_client_of_its_own_checkout_if_the_build_names_one()
+    {
+        var build = Build.Replace("\"program\"", "\"client\": \"client\", \"program\"", StringComparison.Ordinal);
+        var store = await ChangedClientAsync(""" "program": "{here}/client" """, build);
+        await using var builds = BuildsOf(store);
+
+        var (baseline, candidate) = await builds.FindAsync("git:HEAD", null, Cancel);
+
+        Assert.Equal(["old", "new"], new[] { baseline, candidate }.Select(side =>
+            File.ReadAllText(store.WithProgram(side.Program).File!.Client.Program!)));
+    }
+
+    [Theory]
+    [Slow]
+    [InlineData("", true)]
+    [InlineData("given", false)]
+    public async Task The_workflow_says_in_its_summary_why_the_gate_could_not_run(string secret, bool blamesSecret)
+    {
+        _ = await RepositoryAsync();
+        Describe(Build + """ "notes": "{env:TESTBED_TESTS}", """);
+        Assert.Equal(0, await _cli.Run("gate", "init", "--system", "mine.json", "--harness", "https://example.org/a"));
+        var steps = File.ReadAllText(In(GateFiles.Workflow)).Split("run: |\n")[^2..].Select(text =>
+            string.Join('\n', text.Split('\n').TakeWhile(line => line.StartsWith("          ", StringComparison.Ordinal))));
+        Dictionary<string, string> variables = new()
+        {
+            ["RUNNER_TEMP"] = _cli.DirectoryPath, ["GITHUB_STEP_SUMMARY"] = In("summary.md"), ["SECRET_TESTBED_TESTS"] = secret,
+        };
+
+        List<int> exitCodes = [];
+        foreach (var step in steps)
+        {
+            var script = "unset TESTBED_TESTS; harness() { echo 'harness: the cause' >&2; return 64; }\n" + step;
+            exitCodes.Add((await ProgramRun.RunAsync(["bash", "-eo", "pipefail", "-c", script], null, variables, Cancel)).ExitCode);
+        }
+
+        Assert.Equal([64, 0], exitCodes);
+        var summary = File.ReadAllText(In("summary.md"));
+        Assert.Contains("\n    harness: the cause\n", summary, StringComparison.Ordinal);
+        Assert.Equal(blamesSecret, summary.Contains("are empty: TESTBED_TESTS.\nGitHub gives no secrets", StringComparison.Ordinal));
+    }
+
+    private async Task<ExternalSystem> ChangedClientAsync(string client, string build)
+    {
+        _ = await RepositoryAsync();
+        Write("mine.json", $$"""{ {{build}} "promises": "nothing", "client": { "kind": "exec", {{client}} }, "start": { "program": "store" } }""");
+        Write("client", "old");
+        Assert.Equal(0, (await ProgramRun.RunAsync(["chmod", "+x", In("client")], null, null, Cancel)).ExitCode);
+        await GitAsync("add", "--all");
+        await GitAsync("-c", "user.name=t", "-c", "user.email=t", "commit", "-q", "-m", "a client");
+        Write("client", "new");
+        return ExternalSystems.Load(In("mine.json"));
+    }
+
     private StoreBuilds BuildsOf(ExternalSystem store) =>
         new(store.File, _cli.DirectoryPath, In("results/gate-20260102T030405Z"), _ => { });
 

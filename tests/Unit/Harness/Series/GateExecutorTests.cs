@@ -56,6 +56,17 @@ public sealed partial class GateExecutorTests : IDisposable
     }
 
     [Fact]
+    public async Task A_gate_at_a_share_of_the_peak_runs_in_real_time_and_says_its_rate()
+    {
+        _ = await GateAsync(WithoutCounters, _ => [], "--kill=0", "--soak=0s", "--rate=50%");
+
+        var rounds = _runs.Made.FindAll(run => run.Context.Round.IsMain);
+        Assert.NotEmpty(rounds);
+        Assert.All(rounds, run => Assert.True(run is { Context.Slices: null, Load.MaxLagNanos: 200_000_000 }));
+        Assert.Matches(@"[\d,]+/s\s+\(50\s+%\s+of\s+the\s+baseline's\s+peak\)", _runs.Output);
+    }
+
+    [Fact]
     public async Task No_gate_passes_on_incomplete_resources()
     {
         Summary? first = null;
