@@ -194,7 +194,7 @@ internal sealed class CellFigures
 
         return new Panel
         {
-            Title = ChartNames.Sentence(metric.Label),
+            Title = ChartNames.Sentence(metric.Label) + (x.Reading == Reading.Plain ? "" : " (log)"),
             X = x, Y = new Axis("", 0.65 - points.Length, 0.7, []) { Grid = false },
             Height = 38 * points.Length, LeftPadding = 18, Marks = marks,
         };

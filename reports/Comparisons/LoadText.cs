@@ -83,8 +83,8 @@ internal static class LoadText
         let rates = RatesWon(model.Plan, sides.Loser, sides.Winner, row.Metric.Latency!.Operation).ToArray()
         where rates.Length > 0
         let runs = point.Runs.Count(run => run is { Counts: true, Run.Round.Load.IsCurve: true })
-        select $"The winner changes with the load{With(model, point.Cell)}: {model.Plan.Sides[sides.Loser.Side]} "
-            + $"has the lower median {row.Metric.Latency!.Operation} latency at {Units.List(rates.Select(rate => Units.Rate(rate)))}"
+        select $"The winner changes with the load: {model.Plan.Sides[sides.Loser.Side]} has the lower median "
+            + $"{row.Metric.Latency!.Operation} latency{With(model, point.Cell)} at {Units.List(rates.Select(rate => Units.Rate(rate)))}"
             + $" ({Units.Count(runs, "run")}).";
 
     /// <summary>Says which sides were faster without some of their nodes. Returns null if none was.</summary>

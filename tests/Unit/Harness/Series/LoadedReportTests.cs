@@ -45,7 +45,7 @@ public sealed class LoadedReportTests : IDisposable
         var kills = loaded.SelectMany(run => run.CompileFaults().Faults);
         Assert.Equal(2_300_000_000, kills.Select(kill => kill.HealAtNanos - kill.AtNanos).Distinct().Single());
         Assert.Matches(@"as a share of the slower store's peak, was (49|50|51) % with workload a \([45],\d00/s\) and", Output);
-        Assert.Matches(@"The winner changes with the load with workload a: ECC has the lower median read latency at \d+/s", Output);
+        Assert.Matches(@"The winner changes with the load: ECC has the lower median read latency with workload a at \d+/s", Output);
         var own = Regex.Replace(File.ReadAllText(Path.Combine(DirectoryPath, "a", "compare.txt")), @"\s+", " ");
         Assert.Matches(@"was (49|50|51) % \([45],\d00/s\)\. The winner changes with the load: ECC", own);
         Assert.Contains("With nodes down, Raft and ECC had a higher goodput, probably", Output, StringComparison.Ordinal);
