@@ -27,7 +27,7 @@ public sealed partial class ComparisonChartTests
             Measurement().Matches(ChartNamed("compare-bytes").Title).Select(match => match.Value));
         Assert.All(["stall, Raft's primary killed", "stall, Raft's replica killed"], row => Assert.Equal(
             [$"Raft: {Cell(row, "Raft")}", $"ECC: {Cell(row, "ECC")}"],
-            ChartNamed("compare-costs").Panels.Single(panel => panel.Title == ChartNames.Sentence(row))
+            ChartNamed("compare-costs").Panels.Single(panel => panel.Title == ChartNames.Sentence(row) + " (log)")
                 .Marks.OfType<TextMark>().Select(mark => mark.Text)));
     }
 
