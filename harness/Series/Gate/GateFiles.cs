@@ -172,10 +172,10 @@ internal static class GateFiles
         var names = SecretsOf(store);
         string[] lines =
         [
-            "shell: bash",
             .. names.Count == 0 ? [] : (string[])["env:"],
             .. names.Select(name => $"  SECRET_{name}: ${{{{ secrets.{name} }}}}"),
             "run: |",
+            "  set -o pipefail",
             .. names.SelectMany(name => (string[])
             [
                 $"  if [ -n \"$SECRET_{name}\" ]; then export {name}=\"$SECRET_{name}\"; fi",

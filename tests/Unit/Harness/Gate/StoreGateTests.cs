@@ -243,7 +243,7 @@ public sealed partial class StoreGateTests : IDisposable
         foreach (var step in steps)
         {
             var script = "unset TESTBED_TESTS; harness() { echo 'harness: the cause' >&2; return 64; }\n" + step;
-            exitCodes.Add((await ProgramRun.RunAsync(["bash", "-eo", "pipefail", "-c", script], null, variables, Cancel)).ExitCode);
+            exitCodes.Add((await ProgramRun.RunAsync(["bash", "-ec", script], null, variables, Cancel)).ExitCode);
         }
 
         Assert.Equal([64, 0], exitCodes);
